@@ -64,6 +64,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if given.forceNewCluster {
+				return forceNewCluster(&given, stdout)
+			}
 			cfg, err := given.toConfig()
 			if err != nil {
 				return usageError{err}

@@ -30,6 +30,7 @@ import (
 type flags struct {
 	config
 	peers                           []string
+	forceNewCluster                 bool
 	leaseReads                      bool
 	clockDrift                      float64
 	peerCert, peerKey, peerCA       string
@@ -63,6 +64,9 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringSliceVar(&f.join, "join", nil,
 		"client host:port,... of members of a running cluster, which are asked to add this node")
 	set.StringVar(&f.dataDir, "data", "", "directory for the log and the state; created if missing")
+	set.BoolVar(&f.forceNewCluster, "force-new-cluster", false,
+		"make this stopped node the only member of a new cluster with its data, and exit; "+
+			"a last resort that may lose acknowledged writes (see senkei help api)")
 	set.StringVar(&f.peerListen, "peer-listen", "",
 		"host:port to listen on for the other nodes (default this node's entry in --peers)")
 	set.StringVar(&node.PeerAdvertise, "peer-advertise", "",
@@ -127,7 +131,7 @@ func (f *flags) checkRequired() error {
 	case !validName.MatchString(f.server.Cluster):
 		return fmt.Errorf("--cluster is %q: use up to 64 letters, digits, dots, dashes and underscores",
 			f.server.Cluster)
-	case len(f.peers) == 0 && len(f.join) == 0:
+	case len(f.peers) == 0 && len(f.join) == 0 && !f.forceNewCluster:
 		return errors.New("--peers is missing: name every node, this one too, for example " +
 			"--peers n1=127.0.0.1:7001,n2=127.0.0.1:7002,n3=127.0.0.1:7003, " +
 			"or name members of a running cluster with --join")

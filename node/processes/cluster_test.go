@@ -28,20 +28,38 @@ type cluster struct {
 	dir   string
 	made  int // nodes created so far, for unique names
 	nodes []*node
+
+	writePause time.Duration // how long each writer of a load rests between its writes
 }
 
 // newCluster creates a cluster of count nodes without starting them. args are extra flags for every node.
 func newCluster(t *testing.T, count int, args ...string) *cluster {
 	c := &cluster{t: t, dir: t.TempDir()}
-	var peers []string
 	for range count {
-		n := c.add(args...)
-		peers = append(peers, fmt.Sprintf("%s=%s", n.id, n.peer))
+		c.add(args...)
 	}
 	for _, n := range c.nodes {
-		n.args = append(n.args, "--peers", strings.Join(peers, ","))
+		n.args = append(n.args, peersFlags(c.nodes)...)
 	}
 	return c
+}
+
+// joinFlags returns the flags with which a node asks the given members to add it.
+func joinFlags(members []*node) []string {
+	var addrs []string
+	for _, n := range members {
+		addrs = append(addrs, n.client)
+	}
+	return []string{"--join", strings.Join(addrs, ",")}
+}
+
+// peersFlags returns the flags that make the given nodes the founders of a cluster.
+func peersFlags(founders []*node) []string {
+	var peers []string
+	for _, n := range founders {
+		peers = append(peers, fmt.Sprintf("%s=%s", n.id, n.peer))
+	}
+	return []string{"--peers", strings.Join(peers, ",")}
 }
 
 // add creates another node without starting it.

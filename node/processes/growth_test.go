@@ -5,7 +5,6 @@ package processes
 import (
 	"fmt"
 	"maps"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -38,11 +37,7 @@ func TestAClusterGrowsFromOneToFiveAndShrinksToThreeUnderLoad(t *testing.T) {
 // join starts a node that asks the others to be added.
 func (c *cluster) join() *node {
 	c.t.Helper()
-	var members []string
-	for _, n := range c.nodes {
-		members = append(members, n.client)
-	}
-	n := c.add("--join", strings.Join(members, ","))
+	n := c.add(joinFlags(c.nodes)...)
 	n.start()
 	return n
 }

@@ -144,7 +144,7 @@ func (w *writer) run() error {
 			return nil
 		case <-w.load.c.t.Context().Done(): // the test has failed
 			return nil
-		default:
+		case <-time.After(w.load.c.writePause):
 		}
 		if w.lostItsNode() {
 			w.switchNode(turns)

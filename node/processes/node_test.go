@@ -5,9 +5,11 @@ package processes
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -141,4 +143,33 @@ func (n *node) status() (api.Status, error) {
 		err = fmt.Errorf("ask %s: %w", n.id, err)
 	}
 	return status, err
+}
+
+// awaitLog waits until the node's output matches a regular expression.
+func (n *node) awaitLog(pattern string) {
+	n.t.Helper()
+	wanted := regexp.MustCompile(pattern)
+	await(n.t, func() error {
+		if !wanted.MatchString(n.logs()) {
+			return fmt.Errorf("%s has not logged %q: %s", n.id, pattern, n.logTail())
+		}
+		return nil
+	})
+}
+
+// awaitUnhealthy waits until the node's /healthz reports a failure.
+func (n *node) awaitUnhealthy() {
+	n.t.Helper()
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	await(n.t, func() error {
+		response, err := client.Get("http://" + n.client + "/healthz")
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if response.StatusCode == http.StatusOK {
+			return fmt.Errorf("%s reports that it is healthy: %s", n.id, n.logTail())
+		}
+		return nil
+	})
 }

@@ -38,6 +38,7 @@ func TestAReleasedClusterWithAJoinedNodeStartsAgain(t *testing.T) {
 	require.NoError(t, os.CopyFS(c.dir, os.DirFS("../../internal/dev/released/ac84d271/joined-cluster")))
 	c.start()
 	c.awaitVoters(c.nodes...)
+	c.awaitOneClusterID()
 
 	// Without n1, a majority needs the joined node.
 	joined := c.node("n3")

@@ -4,6 +4,7 @@ package processes
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -18,18 +19,20 @@ import (
 	"senkei/node/api"
 	"senkei/node/bugs"
 	"senkei/node/replica"
+	"senkei/node/server"
 )
-
-// firstRelease is the commit that counts as the first release.
-const firstRelease = "0ade458"
 
 // The newer node has a kind of command that the older one does not know. No write may be lost, no node may
 // exit, and the new command must be refused until all nodes are upgraded.
 func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
-	for says, build := range map[string]func(*testing.T) string{"from the first release": buildFirstRelease, "from this version": current} {
+	later := buildWithNotes(t)
+	for says, commit := range map[string]string{"from release 1": "0ade458", "from release 6": "ac84d271", "from this version": ""} {
 		t.Run(says, func(t *testing.T) {
-			older, later := build(t), buildWithNotes(t)
+			older := current(t)
+			if commit != "" {
+				older = buildRelease(t, commit)
+			}
 			c := newCluster(t, 3)
 			for _, n := range c.nodes {
 				n.binary = older
@@ -63,8 +66,25 @@ func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 			})
 			load.verify()
 			c.awaitAgreement()
+			c.awaitOneClusterID()
 		})
 	}
+}
+
+// awaitOneClusterID waits until all directories store the same cluster ID.
+func (c *cluster) awaitOneClusterID() {
+	await(c.t, func() error {
+		ids := map[string]bool{}
+		for _, n := range c.nodes {
+			disks, err := server.OpenDisks(n.data)
+			require.NoError(c.t, err)
+			ids[disks.ClusterID] = true
+		}
+		if len(ids) > 1 || ids[""] {
+			return fmt.Errorf("the directories have the IDs %v", ids)
+		}
+		return nil
+	})
 }
 
 // putNote sends the new kind of command once, and returns the error code, or "" on success.
@@ -89,16 +109,16 @@ func current(t *testing.T) string {
 	return path
 }
 
-// buildFirstRelease builds the first release's node from the Git history, if that is available.
-func buildFirstRelease(t *testing.T) string {
-	if exec.CommandContext(t.Context(), "git", "cat-file", "-e", firstRelease+"^{commit}").Run() != nil {
-		t.Skipf("the history does not reach back to %s", firstRelease)
+// buildRelease builds a release's node from the Git history, if that is available.
+func buildRelease(t *testing.T, commit string) string {
+	if exec.CommandContext(t.Context(), "git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
+		t.Skipf("the history does not reach back to %s", commit)
 	}
 	dir := t.TempDir()
 	source := filepath.Join(dir, "source.tar")
 	root, err := bugs.FindRoot(".")
 	require.NoError(t, err)
-	run(t, root, "git", "archive", "--output", source, firstRelease)
+	run(t, root, "git", "archive", "--output", source, commit)
 	run(t, dir, "tar", "xf", source)
 	path := filepath.Join(dir, "senkei-node")
 	run(t, dir, "go", "build", "-o", path, "./cmd/senkei-node")
