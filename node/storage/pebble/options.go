@@ -11,6 +11,11 @@ const (
 	// cacheBytes bounds Pebble's block cache. It can be small, because the replica keeps everything in
 	// memory and reads the disk only at startup.
 	cacheBytes = 8 << 20
+	// openFilesMax bounds the files that Pebble keeps open. It is Pebble's minimum, and part of limits.ReservedFiles.
+	openFilesMax = 74
+	// pebbleFormat is the format of Pebble's files in every release. Pebble converts a directory to a newer format
+	// when it opens it, and earlier releases can then no longer read it.
+	pebbleFormat = pebble.FormatValueSeparation
 )
 
 // pebbleOptions returns the options for opening the database. With them, Pebble reports its log messages and
@@ -18,7 +23,8 @@ const (
 func pebbleOptions(fs vfs.FS, failure *failure) *pebble.Options {
 	return &pebble.Options{
 		FS:                 fs,
-		FormatMajorVersion: pebble.FormatNewest,
+		FormatMajorVersion: pebbleFormat,
+		MaxOpenFiles:       openFilesMax,
 		MemTableSize:       memTableBytes,
 		CacheSize:          cacheBytes,
 		Logger:             failure,

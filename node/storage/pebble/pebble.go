@@ -225,7 +225,11 @@ func (p *Store) scan(bounds *pebble.IterOptions, visit func(key, value []byte) e
 		return err
 	}
 	for valid := iter.First(); valid && err == nil; valid = iter.Next() {
-		err = visit(iter.Key(), iter.Value())
+		var value []byte
+		value, err = iter.ValueAndErr()
+		if err == nil {
+			err = visit(iter.Key(), value)
+		}
 	}
 	if closing := iter.Close(); err == nil {
 		err = closing
