@@ -101,6 +101,8 @@ func (e *Error) httpStatus() int {
 		return http.StatusRequestEntityTooLarge
 	case replica.NotNumber, replica.OutOfRange, replica.ResultTooLarge:
 		return http.StatusUnprocessableEntity
+	case replica.QuotaExceeded:
+		return http.StatusInsufficientStorage
 	case Unauthorized:
 		return http.StatusUnauthorized
 	case replica.SessionExpired, replica.StaleSequence, replica.ChangePending:
@@ -162,6 +164,8 @@ func explain(failure *replica.Error) string {
 		return fmt.Sprintf("the cluster already has %d members, which is the limit", limits.ServersMax)
 	case replica.NoTransferee:
 		return "there is no such other member that votes and answers"
+	case replica.QuotaExceeded:
+		return "the store would exceed its quota: delete keys, or restart the nodes with a larger --quota-bytes"
 	case replica.UpgradePending:
 		return "a server of the cluster runs an older version that does not know this kind of request: upgrade it first"
 	case replica.TransferFailed:

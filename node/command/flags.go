@@ -85,6 +85,8 @@ func (f *flags) define(set *pflag.FlagSet) {
 		"fraction by which the speeds of the clocks of any two nodes differ at most; --lease-reads counts on it")
 	set.Uint64Var(&own.SnapshotMargin, "snapshot-margin", replica.DefaultSnapshotMargin,
 		"applied entries that stay in the log for nodes that are a little behind")
+	set.Int64Var(&own.QuotaBytes, "quota-bytes", 0,
+		"size of the store in bytes beyond which this node, as the leader, refuses writes that add data (default none)")
 	set.StringVar(&f.peerCert, "peer-cert", "",
 		"PEM file with the certificate for other nodes; it names --id as a DNS name (see senkei help security)")
 	set.StringVar(&f.peerKey, "peer-key", "", "PEM file with its key")
@@ -138,6 +140,9 @@ func (f *flags) checkRequired() error {
 	case f.dataDir == "":
 		return errors.New("--data is missing: give a directory for the log and the state, " +
 			"for example --data /var/lib/senkei")
+	case f.server.Replica.QuotaBytes < 0:
+		return fmt.Errorf("--quota-bytes %d is negative: give a size in bytes, or 0 for no quota",
+			f.server.Replica.QuotaBytes)
 	case f.server.Replica.SnapshotMargin == 0:
 		return fmt.Errorf("--snapshot-margin 0 would leave nothing in the log: give a number of entries, "+
 			"for example %d", replica.DefaultSnapshotMargin)

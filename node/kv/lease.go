@@ -9,31 +9,19 @@ import "iter"
 func (i Item) Since() uint64 { return max(i.Revision, i.Renewed) }
 
 // HasLeases reports whether any item has a lease.
-func (s *Store) HasLeases() bool { return len(s.leased) > 0 }
+func (s *Store) HasLeases() bool { return s.leased.Len() > 0 }
 
-// Leased yields the items that have a lease, in any order.
-func (s *Store) Leased() iter.Seq2[string, Item] {
-	return func(yield func(string, Item) bool) {
-		for key, item := range s.leased {
-			if !yield(key, item) {
-				return
-			}
-		}
-	}
-}
+// Leased yields the items that have a lease, in the order of their keys.
+func (s *Store) Leased() iter.Seq2[string, Item] { return s.LeasedFrom("") }
 
-// trackLease keeps the map s.leased up to date when a key is set to item. It stores the item there if the
-// item has a lease, and removes the key from the map otherwise.
-func (s *Store) trackLease(key string, item Item) {
-	if item.Lease > 0 {
-		s.leased[key] = item
-	} else {
-		delete(s.leased, key)
-	}
+// LeasedFrom is like [Store.Leased], but skips the keys before the given one.
+func (s *Store) LeasedFrom(key string) iter.Seq2[string, Item] {
+	// The copy takes constant time, and lets the caller change the store while it iterates.
+	return func(yield func(string, Item) bool) { s.leased.Copy().Ascend(key, yield) }
 }
 
 func (s *Store) renew(index uint64, c *Command, change *Change) Result {
-	item, found := s.leased[c.Key]
+	item, found := s.leased.Get(c.Key)
 	if !found || item.Revision != c.Revision {
 		return Result{Code: Done}
 	}

@@ -90,22 +90,37 @@ func (s *Store) Read(q Query) Result {
 }
 
 func (s *Store) readRange(q Query) Result {
+	// Walking the range twice is much faster than growing the page as it fills.
+	n, more := s.measurePage(q)
+	result := Result{Code: Done, Revision: s.applied, More: more}
+	if n == 0 {
+		return result
+	}
+
+	result.Items = make([]ItemRecord, 0, n)
+	s.items.Ascend(q.Key, func(key string, item Item) bool {
+		result.Items = append(result.Items, ItemRecord{Key: key, Item: item})
+		return len(result.Items) < n
+	})
+	return result
+}
+
+// measurePage returns the number of items on the first page of a range, and whether more follow.
+func (s *Store) measurePage(q Query) (n int, more bool) {
 	limit := min(cmp.Or(q.Limit, limits.RangeItemsMax), s.bounds.RangeItems)
-	result := Result{Code: Done, Revision: s.applied}
 	sizeBytes := 0
 	s.items.Ascend(q.Key, func(key string, item Item) bool {
 		if q.End != "" && key >= q.End {
 			return false
 		}
 		sizeBytes += len(key) + len(item.Value)
-		n := len(result.Items)
 		tooLarge := n > 0 && sizeBytes > s.bounds.RangeBytes
 		if n == limit || tooLarge {
-			result.More = true
+			more = true
 			return false
 		}
-		result.Items = append(result.Items, ItemRecord{Key: key, Item: item})
+		n++
 		return true
 	})
-	return result
+	return n, more
 }

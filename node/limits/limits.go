@@ -72,6 +72,24 @@ const (
 	BacklogBytesMax = 4 * EventBytesMax
 )
 
+// The work that clients can cause in one tick of a replica.
+const (
+	// SmallScanItemsMax bounds the items that a read, a transaction or a watch can return without being paced.
+	SmallScanItemsMax = 100
+	// ScanItemsMax is the budget of items per tick for larger range reads, and QueuedScansMax bounds the reads that
+	// wait for it. Watches have a separate budget of the same size.
+	ScanItemsMax   = 8 * RangeItemsMax
+	QueuedScansMax = 512
+	// TxnScanItemsMax and QueuedTxnScansMax are the same for transactions. They are lower because every server
+	// executes a transaction, and writes its result to disk.
+	TxnScanItemsMax   = RangeItemsMax
+	QueuedTxnScansMax = 64
+	// ExpiriesMax bounds the ends of leases that a leader has proposed but not yet applied.
+	ExpiriesMax = 1024
+	// InheritedLeasesMax bounds the existing leases that a new leader starts to time in one tick.
+	InheritedLeasesMax = 4096
+)
+
 // The cluster and its network.
 const (
 	// ServersMax bounds the number of servers in a cluster, including learners.

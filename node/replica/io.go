@@ -199,7 +199,7 @@ const (
 	LeaderLost Code = "leader_lost"
 	// Timeout: the request was not answered within Config.RequestTimeout.
 	Timeout Code = "timeout"
-	// Overloaded: too many requests are open, or too many bytes of log entries are uncommitted.
+	// Overloaded: too many requests are open or wait to scan, or too many bytes of log entries are uncommitted.
 	Overloaded Code = "overloaded"
 	// ChangePending: the leader cannot start a membership change or a leadership transfer yet, usually
 	// because another one is under way.
@@ -216,6 +216,8 @@ const (
 	Invalid Code = "invalid"
 	// UpgradePending: some server of the cluster runs an older version, which cannot read the command.
 	UpgradePending Code = "upgrade_pending"
+	// QuotaExceeded: the write could grow the store beyond the leader's Config.QuotaBytes.
+	QuotaExceeded Code = "quota_exceeded"
 	// The remaining codes correspond to the kv.Code values of the same names. If a transaction fails with one
 	// of them, Reply.Result identifies the failed operation.
 	SessionExpired Code = "session_expired"
@@ -260,6 +262,7 @@ type Status struct {
 	Lease              bool              // whether this server leads and holds a valid lease
 	SnapshotsSent      uint64            // snapshots completely sent since this server started
 	SnapshotsInstalled uint64            // snapshots installed since this server started
+	StoreBytes         int64             // the size that counts towards Config.QuotaBytes
 }
 
 // Disk is the persistent state that a replica loads at a restart.
@@ -322,6 +325,8 @@ type Config struct {
 	RequestTimeout time.Duration
 	Seed           uint64        // seeds the election timeouts and the nonces
 	Marks          *marks.Counts // counts rare code paths for test coverage; may be nil
+	// QuotaBytes bounds the size of the store (see [kv.Store.Bytes]) while this server leads. 0 means no bound.
+	QuotaBytes int64
 }
 
 // snapshotMarginMax caps Config.SnapshotMargin, so that multiplying the margin cannot overflow. No real log holds this

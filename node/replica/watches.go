@@ -15,7 +15,7 @@ import (
 func (r *Replica) watch(req *request) {
 	w := *req.watch
 	req.watch, req.stage = &w, watching
-	if !r.tryAnswerWatch(req) {
+	if r.admitScan(&r.scans.watches, req) && !r.tryAnswerWatch(req) {
 		r.watches = append(r.watches, req)
 	}
 }

@@ -126,6 +126,8 @@ var (
 		"Entries on their way to a peer.", []string{"peer"}, nil)
 	openDesc = prometheus.NewDesc("senkei_open_requests",
 		"Requests that wait for their answer.", nil, nil)
+	storeBytesDesc = prometheus.NewDesc("senkei_store_bytes",
+		"Size of the keys and values, as --quota-bytes counts it.", nil, nil)
 	sentDesc = prometheus.NewDesc("senkei_frames_sent_total",
 		"Frames sent to a peer.", []string{"peer"}, nil)
 	receivedDesc = prometheus.NewDesc("senkei_frames_received_total",
@@ -156,6 +158,7 @@ func (m *metrics) Collect(all chan<- prometheus.Metric) {
 	gauge(appliedDesc, float64(status.Applied))
 	gauge(lastIndexDesc, float64(status.LastIndex))
 	gauge(openDesc, float64(status.Open))
+	gauge(storeBytesDesc, float64(status.StoreBytes))
 	gauge(firstIndexDesc, float64(status.FirstIndex))
 	voters := status.Configuration.Voters()
 	gauge(membersDesc, float64(voters), "true")
