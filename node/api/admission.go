@@ -18,7 +18,7 @@ import (
 const (
 	// queueTimeout limits the total time that a request waits for quotas.
 	//
-	// The server reads a request's body only after reserving quota for it, so the wait uses up part of the
+	// A request may have to wait before its whole body is read, so the wait uses up part of the
 	// HTTP server's read timeout of 30 s. Even after the longest wait, the client has about 10 s left to send
 	// the body.
 	queueTimeout = 20 * time.Second
@@ -33,13 +33,16 @@ const (
 )
 
 // quota is a pool of bytes from which requests reserve memory. When too few bytes are free, requests wait in
-// order of arrival. At most limits.QueuedRequestsMax requests may wait.
+// order of arrival. At most waitingMax requests may wait.
 type quota struct {
 	*semaphore.Weighted
-	waiting atomic.Int64
+	waiting    atomic.Int64
+	waitingMax int64
 }
 
-func newQuota(bytes int64) *quota { return &quota{Weighted: semaphore.NewWeighted(bytes)} }
+func newQuota(bytes, waitingMax int64) *quota {
+	return &quota{Weighted: semaphore.NewWeighted(bytes), waitingMax: waitingMax}
+}
 
 // take reserves the given number of bytes, and waits if too few are free. It returns false if too many
 // requests are already waiting, or if the deadline passes or ctx ends during the wait.
@@ -49,7 +52,7 @@ func (q *quota) take(ctx context.Context, bytes int64, deadline time.Time) bool 
 	}
 	waiting := q.waiting.Add(1)
 	defer q.waiting.Add(-1)
-	if waiting > limits.QueuedRequestsMax {
+	if waiting > q.waitingMax {
 		return false
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)

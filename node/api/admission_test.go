@@ -23,6 +23,7 @@ func TestLargeWritesWaitTheirTurn(t *testing.T) {
 	play(t, func(t *testing.T, p *virtualNode) {
 		value := strings.Repeat("v", 200_000)
 		conns := make([]net.Conn, 2*limits.BodiesBytesMax/len(value))
+		p.uploads.TryAcquire(limits.UploadsBytesMax - 1<<20) // most bodies have to wait half-read
 		for i := range conns {
 			conns[i] = p.put(value)
 		}
@@ -58,14 +59,15 @@ func TestOnlyALargeWriteIsRepeatedIfTheLeaderHadNoRoom(t *testing.T) {
 
 func TestRequestWhoseTurnNeverComesIsRefused(t *testing.T) {
 	play(t, func(t *testing.T, p *virtualNode) {
+		value := strings.Repeat("v", limits.SmallBodyBytesMax+1)
 		for q, size := range map[*quota]int64{p.bodies: limits.BodiesBytesMax, p.writes: limits.WritesBytesMax} {
 			require.True(t, q.TryAcquire(size))
 			began := time.Now()
-			require.Contains(t, text(t, response(t, p.put("v")).Body), `"overloaded"`)
+			require.Contains(t, text(t, response(t, p.put(value)).Body), `"overloaded"`)
 			require.Equal(t, queueTimeout, time.Since(began))
 
 			q.waiting.Store(limits.QueuedRequestsMax)
-			require.Contains(t, text(t, response(t, p.put("v")).Body), `"overloaded"`)
+			require.Contains(t, text(t, response(t, p.put(value)).Body), `"overloaded"`)
 			require.Equal(t, queueTimeout, time.Since(began), "a full queue refuses at once")
 			q.Release(size)
 		}

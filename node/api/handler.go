@@ -50,12 +50,15 @@ type Store interface {
 // headers Senkei-Client and Senkei-Seq make a write take effect at most once, however often it is sent (see
 // kv.Command). The body of every error response is an Error in JSON. docs/api.md has the details.
 type Handler struct {
-	store   Store
-	options HandlerOptions
-	bodies  *quota // limits the request bodies held in memory
-	writes  *quota // limits the commands that the store is working on
-	watches *semaphore.Weighted
-	backlog *backlog
+	store       Store
+	options     HandlerOptions
+	connections *connectionTable
+	uploads     *semaphore.Weighted // limits the request bodies that are arriving
+	bodies      *quota              // limits the request bodies in progress
+	writes      *quota              // limits the commands that the store is working on
+	replies     *quota              // limits the replies that clients have not read
+	watches     *semaphore.Weighted
+	backlog     *backlog
 }
 
 // HandlerOptions configures a Handler.
@@ -67,21 +70,34 @@ type HandlerOptions struct {
 
 // NewHandler returns a Handler that serves the given store over HTTP.
 func NewHandler(store Store, options HandlerOptions) *Handler {
+	// A watch is never evicted for a new connection, so watches get at most half of the connections.
+	connections := connectionsMax(openFilesMax())
+	watches := min(limits.WatchesMax, connections/2)
+
 	return &Handler{
-		store: store, options: options,
-		bodies: newQuota(limits.BodiesBytesMax), writes: newQuota(limits.WritesBytesMax),
-		watches: semaphore.NewWeighted(limits.WatchesMax), backlog: newBacklog(limits.BacklogBytesMax, time.Second),
+		store:       store,
+		options:     options,
+		connections: newConnectionTable(connections),
+		uploads:     semaphore.NewWeighted(limits.UploadsBytesMax),
+		bodies:      newQuota(limits.BodiesBytesMax, limits.QueuedRequestsMax),
+		writes:      newQuota(limits.WritesBytesMax, limits.QueuedRequestsMax),
+		replies:     newQuota(limits.RepliesBytesMax, limits.QueuedRepliesMax),
+		watches:     semaphore.NewWeighted(int64(watches)),
+		backlog:     newBacklog(limits.BacklogBytesMax, transferGrace),
 	}
 }
 
 // NewServer returns an HTTP server for the handler, with limits that protect against slow or hostile clients. A header
 // must arrive within 5 s and fit into limits.HeaderBytesMax. The body must arrive within 30 s. Writing the response, or
-// one line of a watch, may take 60 s. The server speaks only HTTP/1.1, even on a TLS listener.
+// one line of a watch, may take 60 s. The server speaks only HTTP/1.1, even on a TLS listener. It keeps at most
+// limits.ClientConnectionsMax connections open.
 func NewServer(h *Handler, log *slog.Logger) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	return &http.Server{
 		Handler:           h,
+		ConnContext:       h.connections.accept,
+		ConnState:         h.connections.observe,
 		Protocols:         protocols,
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       30 * time.Second,
@@ -94,8 +110,14 @@ func NewServer(h *Handler, log *slog.Logger) *http.Server {
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	conn := connectionOf(r)
+	conn.markIdle()
+
 	path := r.URL.EscapedPath()
 	switch {
+	case conn.refused:
+		w.Header().Set("Connection", "close")
+		writeError(w, refuse(replica.Overloaded, "all %d connections of this node are in use", h.connections.limit))
 	case path != "/healthz" && !h.authorized(r):
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		writeError(w, refuse(Unauthorized, "the header Authorization must be Bearer and the token of this cluster"))
@@ -134,37 +156,52 @@ func (h *Handler) serveNodeInfo(w http.ResponseWriter, r *http.Request, path str
 	}
 }
 
-// serveRequest parses an HTTP request into one replica.Request, submits it to the store, and writes the
-// reply.
+// serveRequest serves a request that the store answers with one reply.
 func (h *Handler) serveRequest(w http.ResponseWriter, r *http.Request, path string) {
-	deadline := time.Now().Add(queueTimeout)
-	size := bodyBytes(r)
-	if size > 0 {
-		if !h.bodies.take(r.Context(), size, deadline) {
-			writeError(w, refuse(replica.Overloaded, "the requests under way hold too much memory"))
-			return
-		}
-		defer h.bodies.Release(size)
-	}
-	req, refusal := parseRequest(r, path)
-	if refusal == nil && req.Change != nil {
-		refusal = h.checkAddressUnused(*req.Change)
-	}
-	if refusal != nil {
-		writeError(w, refusal)
-		return
-	}
-	reply := h.submit(r.Context(), req, deadline)
+	req, reply, refusal := h.execute(w, r, path)
 	switch {
+	case refusal != nil:
+		if refusal.Code == replica.Overloaded {
+			w.Header().Set("Connection", "close") // otherwise net/http would first wait for the rest of the body
+		}
+		writeError(w, refusal)
 	case reply.Err != nil:
 		writeError(w, h.toError(req, reply))
 	case req.Read != nil && !req.Read.Query.Range && !reply.Result.Found:
 		missing := refuse(NotFound, "the key does not exist")
 		missing.Consistency = consistencyLabel(req.Read.Consistency)
 		writeError(w, missing)
+	case replyBytes(&reply.Result) > limits.SmallBodyBytesMax:
+		h.writeLargeReply(r.Context(), w, req, reply)
 	default:
 		h.writeReply(w, req, reply)
 	}
+}
+
+// execute parses an HTTP request and submits it to the store. It releases the body's reservation before it returns,
+// so that a client that does not read its reply holds up no writes.
+func (h *Handler) execute(w http.ResponseWriter, r *http.Request, path string) (
+	replica.Request, replica.Reply, *Error) {
+	deadline := time.Now().Add(queueTimeout)
+	if !hasSmallBody(r) {
+		body := h.newUpload(w, r, deadline)
+		defer body.release()
+		r = new(*r) // a handler must not modify its request
+		r.Body = body
+	}
+
+	req, refusal := parseRequest(r, path)
+	if refusal == nil && req.Change != nil {
+		refusal = h.checkAddressUnused(*req.Change)
+	}
+	if refusal != nil {
+		return req, replica.Reply{}, refusal
+	}
+
+	conn := connectionOf(r)
+	conn.markBusy()
+	defer conn.markIdle()
+	return req, h.submit(r.Context(), req, deadline), nil
 }
 
 // toError converts a failed reply to the error that the client receives.

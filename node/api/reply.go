@@ -85,7 +85,7 @@ func (h *Handler) writeReply(w http.ResponseWriter, req replica.Request, reply r
 		return
 	}
 	result := reply.Result
-	b := make([]byte, 0, 64+len(result.Value))
+	b := make([]byte, 0, replyBytes(&result))
 	b = append(b, '{')
 	switch {
 	case req.Read != nil:

@@ -249,12 +249,9 @@ func decodeStrict(text string, into any) error {
 	return strict.Unmarshal([]byte(text), into, strict.RejectUnknownMembers(true))
 }
 
-// bodyBytes returns an upper bound on the memory that the request's body needs.
-func bodyBytes(r *http.Request) int64 {
-	if r.ContentLength < 0 || r.ContentLength > bodyBytesMax {
-		return bodyBytesMax
-	}
-	return r.ContentLength
+// hasSmallBody reports whether the request declares a body that needs no reservation of memory.
+func hasSmallBody(r *http.Request) bool {
+	return 0 <= r.ContentLength && r.ContentLength <= limits.SmallBodyBytesMax
 }
 
 // readBody reads the whole request body. It refuses a body that is longer than sizeBytesMax, even if the request
@@ -265,13 +262,16 @@ func readBody(r *http.Request, sizeBytesMax int64) (string, *Error) {
 	}
 	var data []byte
 	var err error
-	if r.ContentLength >= 0 {
+	if hasSmallBody(r) {
 		data = make([]byte, r.ContentLength)
 		_, err = io.ReadFull(r.Body, data)
 	} else {
+		// The buffer grows with the bytes that arrive, because a declared length costs the client nothing.
 		data, err = io.ReadAll(io.LimitReader(r.Body, sizeBytesMax+1))
 	}
 	switch {
+	case errors.Is(err, errNoRoom), errors.Is(err, errSlowUpload):
+		return "", refuse(replica.Overloaded, "%v", err)
 	case err != nil:
 		return "", refuse(replica.Invalid, "the body cannot be read: %v", err)
 	case int64(len(data)) > sizeBytesMax:

@@ -148,13 +148,12 @@ func TestDisconnectCancelsRequest(t *testing.T) {
 
 func TestBodyHoldsQuotaUntilResponse(t *testing.T) {
 	play(t, func(t *testing.T, p *virtualNode) {
-		const put = "PUT /kv/x HTTP/1.1\r\nHost: n1\r\n"
-		const sized, chunked = put + "Content-Length: 3\r\n\r\nabc", put + "Transfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n"
+		const size = 2 * limits.SmallBodyBytesMax
+		sized, chunked := sizedPut(size, size), chunkedPut(size)+"0\r\n\r\n"
 		first, q1 := p.send(sized), p.nextRequest()
-		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax-3)
+		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax-size)
 		second, q2 := p.send(chunked), p.nextRequest()
-		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax-3-bodyBytesMax)
-		require.Equal(t, http.StatusServiceUnavailable, response(t, p.send(chunked)).StatusCode)
+		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax-2*size)
 		require.Equal(t, http.StatusBadRequest, response(t, p.send(strings.Replace(sized, "/x", "/x?no", 1))).StatusCode)
 		require.Empty(t, p.questions)
 		q1.sendEvents(1)

@@ -59,13 +59,18 @@ const lineTimeout = time.Minute
 func (h *Handler) serveWatch(w http.ResponseWriter, r *http.Request) {
 	watch, refusal := h.parseWatch(r)
 	if refusal == nil && !h.watches.TryAcquire(1) {
-		refusal = refuse(replica.Overloaded, "%d watches are open", limits.WatchesMax)
+		refusal = refuse(replica.Overloaded, "too many watches are open")
 	}
 	if refusal != nil {
 		writeError(w, refusal)
 		return
 	}
 	defer h.watches.Release(1)
+
+	conn := connectionOf(r)
+	conn.markBusy()
+	defer conn.markIdle()
+
 	out := http.NewResponseController(w)
 	_ = out.SetReadDeadline(time.Time{}) // clear the server's read timeout, which would end the watch
 	for began := false; ; began = true {

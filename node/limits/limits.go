@@ -37,7 +37,20 @@ const (
 const (
 	// HeaderBytesMax bounds the header of a request.
 	HeaderBytesMax = 16 << 10
-	// BodiesBytesMax bounds the total size of the request bodies in memory. It is only slightly more than the
+	// ClientConnectionsMax bounds the connections of clients. They also leave ReservedFiles of the process's file
+	// descriptors to the storage and the peers.
+	ClientConnectionsMax = 10_000
+	ReservedFiles        = 192
+	// SmallBodyBytesMax bounds the body of a request or reply that counts towards none of the next three totals. The
+	// number of connections bounds the memory of such bodies.
+	SmallBodyBytesMax = 16 << 10
+	// UploadsBytesMax bounds the total size of the request bodies that are arriving or wait for BodiesBytesMax.
+	UploadsBytesMax = 64 << 20
+	// RepliesBytesMax bounds the total size of the replies that clients have not read yet, and QueuedRepliesMax the
+	// number of replies that wait because of it.
+	RepliesBytesMax  = 64 << 20
+	QueuedRepliesMax = 512
+	// BodiesBytesMax bounds the total size of the request bodies in progress. It is only slightly more than the
 	// largest allowed body. If a node handled much more data at once, its heartbeats would be delayed for too
 	// long.
 	BodiesBytesMax = 13 << 20

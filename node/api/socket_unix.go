@@ -4,6 +4,7 @@ package api
 
 import (
 	"errors"
+	"math"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -18,4 +19,13 @@ func isSocketIdle(raw syscall.RawConn) bool {
 		return true
 	})
 	return err == nil && errors.Is(readErr, unix.EAGAIN)
+}
+
+// openFilesMax returns the process's limit on file descriptors.
+func openFilesMax() uint64 {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return math.MaxUint64
+	}
+	return uint64(limit.Cur) // signed on some systems
 }
