@@ -25,6 +25,7 @@ type call struct {
 	// retryable is set if the call is safe to send again even after an attempt that may have taken effect.
 	retryable bool
 	noForward bool // ignores Options.Forward, so a follower never passes the call on
+	onlyNew   bool // carries headerOnlyNew
 }
 
 const (
@@ -204,6 +205,9 @@ func (c *Client) appendRequest(b []byte, call call) []byte {
 	if call.inSession {
 		b = append(append(b, "\r\n"+headerClient+": "...), c.session.client...)
 		b = strconv.AppendUint(append(b, "\r\n"+headerSeq+": "...), c.session.seq, 10)
+	}
+	if call.onlyNew {
+		b = append(b, "\r\n"+headerOnlyNew+": *"...)
 	}
 	if call.method != http.MethodGet {
 		b = strconv.AppendInt(append(b, "\r\nContent-Length: "...), int64(len(call.body)), 10)

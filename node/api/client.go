@@ -204,11 +204,21 @@ func (c *Client) Members(ctx context.Context) (Members, error) {
 // AddMember adds a server to the cluster. address is the host:port at which the other servers reach it. If the server
 // is already a member, AddMember only changes its address. A new server votes once it has caught up with the log.
 func (c *Client) AddMember(ctx context.Context, id raft.ID, address string) (Members, error) {
+	return c.addMember(ctx, id, address, false)
+}
+
+// AddNewMember is like [Client.AddMember], but fails with replica.AlreadyMember instead of changing a member's address.
+// Nodes of earlier releases do not make that check.
+func (c *Client) AddNewMember(ctx context.Context, id raft.ID, address string) (Members, error) {
+	return c.addMember(ctx, id, address, true)
+}
+
+func (c *Client) addMember(ctx context.Context, id raft.ID, address string, onlyNew bool) (Members, error) {
 	if err := validMember(id, address); err != nil {
 		return Members{}, refuse(replica.Invalid, "%v", err)
 	}
 	body := marshal(map[string]string{"id": string(id), "address": address})
-	call := call{method: http.MethodPost, path: "/members", body: string(body), retryable: true}
+	call := call{method: http.MethodPost, path: "/members", body: string(body), retryable: true, onlyNew: onlyNew}
 	return doCall[Members](ctx, c, call)
 }
 

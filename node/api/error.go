@@ -26,6 +26,8 @@ const (
 	Unauthorized Code = "unauthorized"
 	// Stopping: the node shut down before the request was answered.
 	Stopping Code = "stopping"
+	// NotMember: the node is not healthy, because it was removed from the cluster or cannot join it.
+	NotMember Code = "not_member"
 	// TooSlow: the server ended a watch because its client read the events too slowly. All watches share a limited
 	// buffer for unread events, and other watches were waiting for room in it.
 	TooSlow Code = "too_slow"
@@ -109,6 +111,8 @@ func (e *Error) httpStatus() int {
 		return http.StatusConflict
 	case NotFound, UnknownPath:
 		return http.StatusNotFound
+	case replica.AlreadyMember:
+		return http.StatusPreconditionFailed
 	case replica.Compacted:
 		return http.StatusGone
 	case UnknownMethod:
@@ -160,6 +164,8 @@ func explain(failure *replica.Error) string {
 		return "another change of the members is under way: try again once it is done"
 	case replica.LastVoter:
 		return "the change would leave no member that votes"
+	case replica.AlreadyMember:
+		return "a member with another address has this id: give the new server another id"
 	case replica.TooManyServers:
 		return fmt.Sprintf("the cluster already has %d members, which is the limit", limits.ServersMax)
 	case replica.NoTransferee:

@@ -211,6 +211,9 @@ func (h *Handler) toError(req replica.Request, reply replica.Reply) *Error {
 		Code: failure.Code, Message: explain(failure), Definite: failure.Definite,
 		Leader: failure.Leader, LeaderAddress: h.address(failure.Leader),
 	}
+	if failure.Code == replica.NoLiveMajority && req.Change != nil {
+		e.Message = explainNoLiveMajority(*req.Change, reply.Configuration)
+	}
 	if isStoreResult(failure.Code) && req.Command.Txn != nil {
 		op := reply.Result.FailedOp
 		e.Operation = &op

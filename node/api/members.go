@@ -51,6 +51,10 @@ func (h *Handler) serveMembers(w http.ResponseWriter) {
 	writeJSON(w, Members{ConfigurationIndex: s.ConfigurationIndex, Members: toMembers(s.Configuration)})
 }
 
+// headerOnlyNew, with the value "*", keeps POST /members from moving a member. It is a header because nodes of earlier
+// releases refuse unknown parameters and fields.
+const headerOnlyNew = "If-None-Match"
+
 // parseAddMember parses POST /members.
 func parseAddMember(r *http.Request) (replica.Request, *Error) {
 	if r.Method != http.MethodPost {
@@ -77,6 +81,7 @@ func parseAddMember(r *http.Request) (replica.Request, *Error) {
 			refuse(replica.Invalid, `the body must be {"id": "n4", "address": "host:7004"}: %v`, err)
 	}
 	change := &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: member.ID, Addr: member.Address}}
+	change.Server.Learner = r.Header.Get(headerOnlyNew) == "*"
 	return replica.Request{Change: change, Forward: params.forward}, nil
 }
 
@@ -94,6 +99,25 @@ func (h *Handler) checkAddressUnused(change raft.Change) *Error {
 		}
 	}
 	return nil
+}
+
+// explainNoLiveMajority returns the message for a change that was refused for want of the missing voters.
+func explainNoLiveMajority(change raft.Change, missing raft.Configuration) string {
+	message := "the change would leave no live majority"
+	var silent []string
+	for _, s := range missing.Servers {
+		if s.ID == change.Server.ID {
+			message += fmt.Sprintf(" until %s answers at its new address", s.ID)
+		} else {
+			silent = append(silent, string(s.ID))
+		}
+	}
+
+	if len(silent) == 0 {
+		return message + ": remove that member, and add it again with the new address"
+	}
+	return fmt.Sprintf("%s, because the leader got no answer from %s: first bring back or remove the silent members",
+		message, strings.Join(silent, ", "))
 }
 
 // parseRemoveMember parses DELETE /members/{id}; path is the part after /members/.

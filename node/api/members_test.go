@@ -108,3 +108,21 @@ func TestABodyWithoutALengthIsReadAndBounded(t *testing.T) {
 	require.Equal(t, http.StatusBadRequest, w.Code, "a body that is cut off")
 	require.Len(t, store.asked, 1)
 }
+
+func TestARefusedChangeNamesTheSilentMembers(t *testing.T) {
+	refusal := &replica.Error{Code: replica.NoLiveMajority, Definite: true}
+	store := &fakeStore{reply: replica.Reply{Result: kv.Result{Code: kv.Done}, Err: refusal, Configuration: someMembers}}
+
+	w := ask(store, "DELETE", "/members/n3", "")
+	require.Equal(t, http.StatusServiceUnavailable, w.Code)
+	require.Contains(t, w.Body.String(), "no answer from n1, n2: first bring back or remove")
+
+	w = ask(store, "POST", "/members", `{"id":"n2","address":"h:2"}`)
+	require.Contains(t, w.Body.String(), "until n2 answers at its new address, because the leader got no answer from n1:")
+}
+
+func TestARemovedNodeIsNotHealthy(t *testing.T) {
+	w := ask(&fakeStore{status: replica.Status{NotMember: true}}, "GET", "/healthz", "")
+	require.Equal(t, http.StatusServiceUnavailable, w.Code)
+	require.Contains(t, w.Body.String(), NotMember)
+}

@@ -75,9 +75,14 @@ func (h *Handler) serveStatus(w http.ResponseWriter) {
 }
 
 func (h *Handler) serveHealth(w http.ResponseWriter) {
-	if _, running := h.store.Status(); !running {
+	status, running := h.store.Status()
+	switch {
+	case !running:
 		writeError(w, refuse(Stopping, "the server is stopping"))
-		return
+	case status.NotMember:
+		writeError(w, refuse(NotMember, "this server was removed from the cluster, or cannot join it: "+
+			"its log says what to do"))
+	default:
+		writeJSON(w, map[string]bool{"ok": true})
 	}
-	writeJSON(w, map[string]bool{"ok": true})
 }

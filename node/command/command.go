@@ -14,6 +14,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"syscall"
@@ -161,15 +162,11 @@ func openServer(cfg config) (*server.Server, error) {
 func (cfg config) newJoiner(s *server.Server, log *slog.Logger) joiner {
 	j := joiner{
 		id: cfg.server.Replica.ID, addr: cfg.server.PeerAdvertise, log: log,
-		joined: func() bool {
-			status, _ := s.Status()
-			_, member := status.Configuration.Find(status.ID)
-			return member
-		},
+		server: s, addedFile: filepath.Join(cfg.dataDir, addedFileName),
 	}
 	options := api.Options{Forward: true, Token: cfg.server.Token, TLS: cfg.joinTLS}
 	for _, addr := range cfg.join {
-		j.members = append(j.members, member{clientAdder{api.NewClient(addr, options)}, addr})
+		j.members = append(j.members, member{api.NewClient(addr, options), addr})
 	}
 	return j
 }

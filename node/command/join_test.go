@@ -3,15 +3,10 @@ package command
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"io"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
+	"path/filepath"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,124 +15,110 @@ import (
 
 	"senkei/node/api"
 	"senkei/node/raft"
+	"senkei/node/replica"
 )
 
-// adderFunc is a member of a fake cluster.
-type adderFunc func(ctx context.Context, id raft.ID, addr string) error
-
-func (a adderFunc) AddMember(ctx context.Context, id raft.ID, addr string) error {
-	return a(ctx, id, addr)
+// fakeMember is a member of a cluster whose leader never reaches the joining node.
+type fakeMember struct {
+	listed    []api.Member
+	silent    bool
+	refusal   error
+	additions int
 }
 
-// joinerOf returns a joiner that contacts the members until joined is set, and its log.
-func joinerOf(joined *atomic.Bool, members ...adderFunc) (joiner, *bytes.Buffer) {
+func (m *fakeMember) Get(ctx context.Context, _ string) (api.Reply, error) {
+	if m.silent {
+		<-ctx.Done()
+		return api.Reply{}, ctx.Err()
+	}
+	return api.Reply{}, &api.Error{Code: api.NotFound}
+}
+
+func (m *fakeMember) Members(context.Context) (api.Members, error) {
+	return api.Members{Members: m.listed}, nil
+}
+
+func (m *fakeMember) AddNewMember(_ context.Context, id raft.ID, addr string) (api.Members, error) {
+	m.additions++
+	if m.refusal == nil {
+		m.listed = append(m.listed, api.Member{ID: id, Address: addr})
+	}
+	return api.Members{}, m.refusal
+}
+
+func (m *fakeMember) Close() error { return nil }
+
+// fakeNode is the joining node, n4 at h4:7000.
+type fakeNode struct {
+	dir    string
+	status replica.Status
+}
+
+func (n *fakeNode) Status() (replica.Status, bool) { return n.status, true }
+
+func (n *fakeNode) MarkNotMember() { n.status.NotMember = true }
+
+// join runs a joiner for up to a minute of virtual time, and returns its log.
+func (n *fakeNode) join(t *testing.T, members ...*fakeMember) string {
 	var log bytes.Buffer
 	j := joiner{
-		id: "n4", addr: "h4:7000", joined: joined.Load,
+		id: "n4", addr: "h4:7000", server: n, addedFile: filepath.Join(n.dir, addedFileName),
 		log: slog.New(slog.NewTextHandler(&log, nil)),
 	}
 	for i, m := range members {
 		j.members = append(j.members, member{m, string(rune('a' + i))})
 	}
-	return j, &log
-}
 
-func TestExistingMemberDoesNotJoin(t *testing.T) {
-	var joined atomic.Bool
-	joined.Store(true)
-	j, log := joinerOf(&joined, func(context.Context, raft.ID, string) error {
-		t.Error("it asked")
-		return nil
-	})
-	j.run(t.Context())
-	require.Contains(t, log.String(), "is a member already")
-}
-
-func TestJoinAsksMembersInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var joined atomic.Bool
-		order := ""
-		refuse := func(context.Context, raft.ID, string) error {
-			order += "a"
-			return errors.New("no leader appeared in time")
-		}
-		accept := func(_ context.Context, id raft.ID, addr string) error {
-			require.Equal(t, raft.ID("n4"), id)
-			require.Equal(t, "h4:7000", addr)
-			if order += "b"; len(order) == 4 {
-				time.AfterFunc(50*time.Millisecond, func() { joined.Store(true) })
-			}
-			return nil
-		}
-		j, log := joinerOf(&joined, refuse, accept)
-		began := time.Now()
-		j.run(t.Context())
-		require.Equal(t, "abab", order)
-		require.GreaterOrEqual(t, time.Since(began), addedWait, "it gives the leader time")
-		require.Less(t, time.Since(began), addedWait+time.Second, "it notices soon that it has joined")
-		require.Contains(t, log.String(), `msg="is not a member yet: no leader appeared in time" asked=a`)
-		require.Contains(t, log.String(), `msg="was added, and waits for the leader" asked=b`)
-		require.Contains(t, log.String(), "joined the cluster")
-	})
-}
-
-func TestRefusedJoinBacksOff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var joined atomic.Bool
-		attempts := 0
-		j, log := joinerOf(&joined, func(context.Context, raft.ID, string) error {
-			attempts++
-			return errors.New("nothing is served at this path")
-		})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		j.run(ctx)
-		require.InDelta(t, time.Minute/joinWaitMax, attempts, 6)
-		require.Equal(t, 1, strings.Count(log.String(), "\n"), "the same reason is told once")
 	})
+	return log.String()
 }
 
-func TestAMemberThatDoesNotAnswerIsGivenUp(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var joined atomic.Bool
-		silent := func(ctx context.Context, _ raft.ID, _ string) error {
-			<-ctx.Done()
-			return ctx.Err()
-		}
-		j, _ := joinerOf(&joined, silent, func(context.Context, raft.ID, string) error {
-			joined.Store(true)
-			return nil
+func TestOnlyANewNodeAsksToJoin(t *testing.T) {
+	self := raft.NewConfiguration(raft.Server{ID: "n4"})
+	here, elsewhere := []api.Member{{ID: "n4", Address: "h4:7000"}}, []api.Member{{ID: "n4", Address: "h5:7000"}}
+	for name, test := range map[string]struct {
+		status    replica.Status
+		listed    []api.Member
+		logged    string
+		notMember bool
+	}{
+		"a member":               {replica.Status{Term: 2, Configuration: self, Leader: "n1"}, here, "joined the", false},
+		"added, but not reached": {replica.Status{}, here, "waits for the leader", false},
+		"amid its snapshot":      {replica.Status{Term: 2}, here, "waits for the leader", false},
+		"a member's twin":        {replica.Status{}, elsewhere, "another --id", true},
+		"removed as a learner":   {replica.Status{Term: 2}, nil, "an empty --data", true},
+		"removed while down":     {replica.Status{Term: 2, Configuration: self}, nil, "an empty --data", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, m := &fakeNode{t.TempDir(), test.status}, &fakeMember{listed: test.listed}
+			require.Contains(t, n.join(t, m), test.logged)
+			require.Zero(t, m.additions)
+			require.Equal(t, test.notMember, n.status.NotMember)
 		})
-		began := time.Now()
-		j.run(t.Context())
-		require.Less(t, time.Since(began), askTimeout+time.Second)
-	})
+	}
 }
 
-func TestAMemberIsAskedOverHTTP(t *testing.T) {
-	status, answer := http.StatusOK, "{}"
-	var asked *http.Request
-	var body []byte
-	var mu sync.Mutex
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		mu.Lock()
-		defer mu.Unlock()
-		asked = r
-		body, _ = io.ReadAll(r.Body)
-		w.WriteHeader(status)
-		_, _ = io.WriteString(w, answer)
-	}))
-	defer server.Close()
-	a := clientAdder{api.NewClient(server.Listener.Addr().String(), api.Options{Forward: true, Token: "a-token-of-some-length"})}
-	require.NoError(t, a.AddMember(t.Context(), "n4", "h4:7000"))
-	require.Equal(t, "POST /members?forward=true", asked.Method+" "+asked.RequestURI)
-	require.Equal(t, "Bearer a-token-of-some-length", asked.Header.Get("Authorization"))
-	var said map[string]string
-	require.NoError(t, json.Unmarshal(body, &said))
-	require.Equal(t, map[string]string{"id": "n4", "address": "h4:7000"}, said)
+func TestANodeThatWasRemovedBeforeItWasReachedStaysRemoved(t *testing.T) {
+	n, m := &fakeNode{dir: t.TempDir()}, &fakeMember{}
+	n.join(t, m)
+	m.listed = nil
+	require.Contains(t, n.join(t, m), "it was removed")
+	require.Equal(t, 1, m.additions)
+}
 
-	status, answer = http.StatusServiceUnavailable, `{"code":"change_pending","message":"another change is under way"}`
-	require.EqualError(t, a.AddMember(t.Context(), "n4", "h4:7000"), "change_pending: another change is under way")
-	status, answer = http.StatusTeapot, "?"
-	require.ErrorContains(t, a.AddMember(t.Context(), "n4", "h4:7000"), "the answer with status 418 is not understood")
+func TestJoinAsksMembersInTurn(t *testing.T) {
+	n, m := &fakeNode{dir: t.TempDir()}, &fakeMember{}
+	n.join(t, &fakeMember{silent: true}, m)
+	require.Equal(t, []api.Member{{ID: "n4", Address: "h4:7000"}}, m.listed)
+}
+
+func TestRefusedJoinBacksOff(t *testing.T) {
+	n, m := &fakeNode{dir: t.TempDir()}, &fakeMember{refusal: errors.New("another change is under way")}
+	log := n.join(t, m)
+	require.InDelta(t, time.Minute/joinWaitMax, m.additions, 6)
+	require.Equal(t, 1, strings.Count(log, "\n"), "the same reason is told once")
 }

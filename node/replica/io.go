@@ -40,9 +40,11 @@ type Request struct {
 	//
 	// To continue, the client sends a new watch that starts at the revision in the reply. It then sees every
 	// event exactly once, even if it switches servers.
-	Watch    *kv.Watch
-	Command  kv.Command
-	Change   *raft.Change // a membership change
+	Watch   *kv.Watch
+	Command kv.Command
+	// Change is a membership change. An AddServer whose Server.Learner is set is meant for a new server, and is
+	// refused if it would move a member. Leaders of earlier releases ignore that flag.
+	Change   *raft.Change
 	Transfer *Transfer
 	// If Forward is set, a follower passes the request on to the leader instead of refusing it.
 	//
@@ -167,6 +169,7 @@ type Reply struct {
 	ID     uint64
 	Result kv.Result // the result of a Read, a Watch or a Command
 	// Configuration is set in the reply to a membership change. It is the configuration that was committed.
+	// With the error NoLiveMajority, it holds the voters that the leader could not count on.
 	Configuration raft.Configuration
 	Leader        raft.ID // the new leader, in the reply to a Transfer
 	Err           *Error  // nil on success
@@ -206,6 +209,10 @@ const (
 	ChangePending Code = "change_pending"
 	// LastVoter: the membership change would leave the cluster without a voter.
 	LastVoter Code = "last_voter"
+	// NoLiveMajority: too few of the voters that the membership change would leave have answered the leader.
+	NoLiveMajority Code = "no_live_majority"
+	// AlreadyMember: a new server has the ID of a member with another address.
+	AlreadyMember Code = "already_member"
 	// TooManyServers: the configuration holds limits.ServersMax servers already.
 	TooManyServers Code = "too_many_servers"
 	// NoTransferee: a leadership transfer has no valid target. The target must be a voter other than the leader.
@@ -258,6 +265,7 @@ type Status struct {
 	// ConfigurationIndex is the log index at which Configuration took effect. It is 1 for a cluster's initial
 	// configuration (see [Founding]), and 0 on a server that has not joined a cluster yet.
 	ConfigurationIndex uint64
+	NotMember          bool              // this server knows that the cluster does not list it
 	Peers              []raft.PeerStatus // each peer's replication progress; empty on a non-leader
 	Lease              bool              // whether this server leads and holds a valid lease
 	SnapshotsSent      uint64            // snapshots completely sent since this server started

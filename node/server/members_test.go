@@ -102,3 +102,46 @@ func TestTraceRecordsStateChanges(t *testing.T) {
 	require.Contains(t, roles, "leader")
 	require.Equal(t, []int{2, 2}, voters, "once as a learner, once as a voter")
 }
+
+func TestARemovedServerKnowsItUntilItIsAddedAgain(t *testing.T) {
+	for name, isDown := range map[string]bool{"running": false, "down": true} {
+		t.Run(name, func(t *testing.T) {
+			c := startCluster(t, memories(3)...)
+			n := c.follower()
+			isNotMember := func() bool {
+				s, _ := n.server.Status()
+				return s.NotMember
+			}
+
+			if isDown {
+				require.NoError(t, n.stop())
+			}
+			c.change(raft.Change{Kind: raft.RemoveServer, Server: raft.Server{ID: n.id}})
+			if isDown {
+				// Restart the others too, so that no queued message tells n of its removal.
+				for _, other := range c.nodes {
+					if other != n {
+						require.NoError(t, other.stop())
+						c.restart(other)
+					}
+				}
+			}
+			client := c.leader().client(t, api.Options{Forward: true, Retries: 20})
+			if isDown {
+				c.restart(n)
+			}
+			require.Eventually(t, isNotMember, waitMax, time.Millisecond)
+
+			_, err := client.AddMember(t.Context(), n.id, n.peers)
+			require.NoError(t, err)
+			require.Eventually(t, func() bool { return !isNotMember() }, waitMax, time.Millisecond)
+		})
+	}
+}
+
+func TestAddingANewMemberMovesNobody(t *testing.T) {
+	c := startCluster(t, memories(3)...)
+	n := c.follower()
+	_, err := n.client(t, api.Options{Forward: true, Retries: 20}).AddNewMember(t.Context(), n.id, n.clients)
+	require.Equal(t, replica.AlreadyMember, api.CodeOf(err))
+}

@@ -62,6 +62,8 @@ type Server struct {
 	dataLoss    chan error            // tells the loop that this server has lost data and must stop
 	dataLossErr atomic.Pointer[error] // the error sent on dataLoss, kept to refuse peers that dial later
 	admitMu     sync.Mutex            // serializes Server.admit
+	removals    chan removalMessage   // for watchRemoval
+	notMember   atomic.Bool           // the cluster does not list this server; see removal.go
 	ended       chan struct{}         // closed when the loop has stopped
 
 	// Only the loop's goroutine uses the fields below.
@@ -83,6 +85,7 @@ func New(cfg Config) (*Server, error) {
 		inbox:       newInbox(limits.ReceivedFramesMax),
 		generations: make(chan replica.Knows, limits.ServersMax),
 		dataLoss:    make(chan error, 1),
+		removals:    make(chan removalMessage, limits.ServersMax),
 		ended:       make(chan struct{}),
 		waiting:     map[uint64]chan<- replica.Reply{},
 	}
@@ -112,7 +115,7 @@ func (s *Server) start() error {
 	s.peers, err = transport.New(s.cfg.Peers, transport.Config{
 		ID: s.cfg.Replica.ID, Cluster: s.cfg.Cluster, Security: s.cfg.PeerSecurity,
 		PeerAddr: s.cfg.PeerAdvertise, ClientAddr: s.cfg.Advertise, Dial: s.cfg.Dial,
-		Deliver: s.inbox.deliver, Logger: s.log, Remember: s.handshakeFor, Remind: s.checkHandshake,
+		Deliver: s.deliver, Logger: s.log, Remember: s.handshakeFor, Remind: s.checkHandshake,
 	})
 	if err != nil {
 		return err
@@ -170,6 +173,7 @@ func (s *Server) Run(ctx context.Context) error {
 			stop(fmt.Errorf("serve clients: %w", err))
 		}
 	})
+	serving.Go(func() { s.watchRemoval(running) })
 	unwatch := context.AfterFunc(ctx, func() {
 		s.handOver()
 		stop(nil)
@@ -228,11 +232,16 @@ func (s *Server) now() time.Duration { return time.Since(s.startedAt) }
 
 // Status returns the node's status. The second result is false once the node has stopped.
 func (s *Server) Status() (replica.Status, bool) {
+	status := *s.status.Load()
+	if status.Leader == raft.None && s.notMember.Load() {
+		status.NotMember = true
+	}
+
 	select {
 	case <-s.ended:
-		return *s.status.Load(), false
+		return status, false
 	default:
-		return *s.status.Load(), true
+		return status, true
 	}
 }
 

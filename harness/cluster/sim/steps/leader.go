@@ -85,6 +85,7 @@ func (j *Judge) checkLeader() {
 	if a.ConfigurationIndex != b.ConfigurationIndex {
 		j.updatePeers(a.ConfigurationIndex, probing)
 		j.checkPromotion()
+		j.checkLiveMajority()
 	} else if l.mayCommit && a.Commit < a.LastIndex {
 		j.checkCommit()
 	}
@@ -152,9 +153,12 @@ func (j *Judge) handleLeaderInput(in *Input) {
 	case replica.Persisted:
 		l.mayCommit = true
 	case replica.Request:
-		l.readPending = l.readPending || r.Read != nil
+		l.readPending = l.readPending || r.Read != nil || r.Change != nil
 	case replica.Received:
 		if _, reads := in.Errand.(*replica.ReadIndexRequest); reads {
+			l.readPending = true
+		}
+		if f, forwards := in.Errand.(*replica.Forward); forwards && f.Change != nil {
 			l.readPending = true
 		}
 		if m := in.Message; hasType(m, raft.AppendReply, raft.SnapshotReply) {
@@ -276,7 +280,7 @@ func (j *Judge) checkTransfer() {
 }
 
 // advanceLearners updates the learners' catch-up rounds at a tick. A round ends when the learner has all the
-// entries that the leader had when the round began.
+// entries that the leader had when the round began, and has replied since.
 //
 // If the round took at most an election timeout, the leader must promote the learner. The exception is a
 // leader that cannot start a membership change at this point, for example during a leadership transfer. A
@@ -285,7 +289,7 @@ func (j *Judge) advanceLearners() {
 	b, a := j.before, j.after
 	for _, s := range b.Configuration.Servers {
 		p := j.lead.peer(s.ID)
-		if !s.Learner || p == nil || p.match < p.catchUpTo {
+		if !s.Learner || p == nil || p.match < p.catchUpTo || p.heardAt < p.catchUpSince {
 			continue
 		}
 		p.ready = j.raftClock-p.catchUpSince <= j.cfg.ElectionTimeout
@@ -310,6 +314,18 @@ func (j *Judge) checkPromotion() {
 			j.fail(ruleLearnerPromotion, "made %s a voter, which had not caught up: it has entry %d of %d",
 				s.ID, p.match, j.before.LastIndex)
 		}
+	}
+}
+
+// checkLiveMajority checks that a leader that has removed a voter hears a majority of the remaining voters. The leader
+// may wait an election timeout for their answers, and then for its next tick.
+func (j *Judge) checkLiveMajority() {
+	remaining := &j.after.Configuration
+	isLive := func(id raft.ID) bool {
+		return id == j.cfg.ID || j.raftClock-j.lead.peer(id).heardAt <= j.cfg.ElectionTimeout+j.elapsed
+	}
+	if remaining.Voters() < j.before.Configuration.Voters() && !hasMajorityOf(remaining, isLive) {
+		j.fail(ruleMemberChanges, "changed the members to %s, of which it hears no majority", remaining)
 	}
 }
 

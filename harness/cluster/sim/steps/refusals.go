@@ -230,6 +230,8 @@ func (j *Judge) isJustified(q *request, ans *answer) bool {
 			return true
 		}
 		return starts && q.kind == kindChange && leavesNoVoter(b, q.change)
+	case replica.NoLiveMajority:
+		return q.kind == kindChange && len(ans.Configuration.Servers) > 0
 	case replica.TooManyServers:
 		return q.kind == kindChange && len(a.Configuration.Servers) == limits.ServersMax
 	case replica.NoTransferee:

@@ -24,7 +24,7 @@ const (
 	//   - A read that the old leader has not yet confirmed starts again.
 	ruleRequestRouting = "D31"
 	// A successful membership change adds, updates or removes the server that it names. Its reply lists the new
-	// members.
+	// members. A leader removes a voter only if it hears a majority of the remaining voters.
 	ruleMemberChanges = "D51"
 )
 
@@ -169,6 +169,8 @@ func (j *Judge) checkDispatch(q *request) {
 			j.checkSuccessor(a.Transferring)
 		}
 		q.stage, q.to = stageTransferring, a.Transferring
+	case q.kind == kindChange && isVoter(&j.before.Configuration, q.change.Server.ID):
+		q.stage = stageUnknown // the leader may first ask who is alive; checkLiveMajority checks the outcome
 	case q.kind != kindRead:
 		j.matchProposal(q)
 	case q.consistency != replica.Lease || j.cfg.Lease == 0:
