@@ -288,3 +288,16 @@ func FuzzDecodeChunk(f *testing.F) {
 		}
 	})
 }
+
+func TestEqualStatesHaveEqualSizes(t *testing.T) {
+	s := New(1)
+	for i, c := range []Command{
+		{Op: Put, Key: "a", Value: "long"}, {Op: Put, Key: "b"}, {Op: Put, Key: "a", Value: "x"}, {Op: Delete, Key: "b"},
+	} {
+		s.Apply(uint64(i+1), &c)
+	}
+
+	require.Equal(t, len("ax")+recordBytes, s.SnapshotBytes())
+	require.Equal(t, s.SnapshotBytes(), Restore(s.State(), 1).SnapshotBytes())
+	require.Equal(t, s.SnapshotBytes(), assemble(t, chunks(t, s.Snapshot(100)), -1, s.Applied(), 1).SnapshotBytes())
+}

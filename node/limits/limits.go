@@ -143,9 +143,13 @@ const (
 	// has sent to one server and that are not yet acknowledged.
 	InflightEntriesMax = 4096
 	InflightBytesMax   = 3 << 20
+	// InflightChunksMax bounds the unacknowledged snapshot chunks of one server. Ordinary chunks add up to
+	// InflightBytesMax, so they delay a heartbeat no longer than entries do. The largest still fit in QueuedBytesMax.
+	InflightChunksMax = InflightBytesMax / ChunkBytesMax
 	// LogBytesMax bounds the total size of the applied entries that a server keeps in memory. Normally
 	// replica.Config.SnapshotMargin decides how many applied entries it keeps. It keeps fewer if its log
-	// exceeds LogBytesMax.
+	// exceeds LogBytesMax. While a follower catches up by a snapshot, the leader's log may be larger by the size
+	// of the state.
 	LogBytesMax = 64 << 20
 	// UncommittedBytesMax bounds the total size of a leader's uncommitted entries. Beyond it, the leader refuses
 	// proposals. A slow cluster must be able to commit this much within the request timeout. Otherwise requests would

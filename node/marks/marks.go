@@ -102,7 +102,7 @@ const (
 	StagedFound
 	// ChunkResent: the leader resends an unanswered snapshot chunk. The receiver may get the chunk twice.
 	ChunkResent
-	// ChunkOutOfOrder: a snapshot chunk is a duplicate or arrived too early. The chunk must not be stored.
+	// ChunkOutOfOrder: a snapshot chunk is a duplicate or arrived too early. The chunk must not be staged now.
 	ChunkOutOfOrder
 	// LogSpared: a leader put off compaction, because a follower that is receiving a snapshot needs the entries next.
 	LogSpared

@@ -25,6 +25,7 @@ func (r *Raft) Clone() *Raft {
 	c.log = &log
 	c.votes = maps.Clone(r.votes)
 	c.staged = clonePointer(r.staged)
+	c.earlyChunks = maps.Clone(r.earlyChunks)
 	c.lead.peers = maps.Clone(r.lead.peers)
 	for id, p := range c.lead.peers {
 		peer := *p

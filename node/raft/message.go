@@ -99,7 +99,8 @@ type Message struct {
 	// carried. In a SnapshotReply it identifies the chunk that is expected next.
 	Chunk uint64 `cbor:"14,keyasint,omitempty"`
 	// Data is the chunk's content in a Snapshot message. This package has no access to the state machine, so
-	// the caller fills in the fields Data and Last before it sends the message.
+	// the caller fills in the fields Data and Last before it sends the message. If the snapshot ends before this
+	// chunk, the caller drops the message.
 	Data []byte `cbor:"15,keyasint,omitempty"`
 	Last bool   `cbor:"16,keyasint,omitempty"` // Snapshot: this is the last chunk
 }

@@ -68,10 +68,15 @@ type progress struct {
 	// to the probe state.
 	inflight window
 
-	// The next three fields describe the snapshot being sent. They are valid only in the streaming state.
-	snapshot uint64        // the snapshot's log index; 0 if sending has not started
-	chunk    uint64        // the current chunk, resent until another is requested
-	sentAt   time.Duration // when that chunk was last sent, on the raft clock
+	// snapshot is the log index of the snapshot that the peer is receiving, or 0 if sending has not started. It stays
+	// set after the transfer, until the peer has also caught up with the log.
+	snapshot uint64
+
+	// The next three fields are valid only in the streaming state. The chunks from neededChunk up to, but not
+	// including, nextChunk are in flight.
+	neededChunk uint64        // the chunk that the peer last asked for
+	nextChunk   uint64        // the first unsent chunk
+	chunkAt     time.Duration // when a chunk was last sent or answered, on the raft clock
 
 	// round is the latest round of read confirmations that the peer has answered (see read.go). It never
 	// decreases.

@@ -69,6 +69,7 @@ func (w *world) start(id ID) {
 func (w *world) settle(id ID) {
 	s := w.servers[id]
 	rd := s.raft.Ready()
+	rd.Messages = s.fill(rd.Messages)
 	s.take(w.t, rd)
 	w.mail = append(w.mail, rd.Messages...)
 	if rd.Install != nil {

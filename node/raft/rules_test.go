@@ -34,7 +34,7 @@ var rules = []struct{ source, rule, scripts string }{
 	{"§5.4.1", "the later last term wins, then the longer log", "election_up_to_date_log"},
 	{"thesis §10.2.1", "entries are sent without waiting, as many as a follower can take", "replication_flow_control"},
 	{"§5.5", "messages may be lost, repeated and reordered", "replication_lost_message replication_reordered election_repeated_vote snapshot_delayed_append"},
-	{"Figure 13, rules 2 to 5", "a snapshot comes chunk by chunk, in order", "snapshot_lagging_follower snapshot_resumes"},
+	{"Figure 13, rules 2 to 5", "a snapshot comes chunk by chunk, in order", "snapshot_lagging_follower snapshot_resumes snapshot_reordered"},
 	{"Figure 13, rule 6", "what follows the snapshot's last entry stays", "snapshot_keeps_log"},
 	{"Figure 13, rule 7", "a log that conflicts with the snapshot goes", "snapshot_conflicting_log"},
 	{"thesis §5.1", "a snapshot takes back nothing", "snapshot_stale"},

@@ -81,21 +81,24 @@ func (s *server) found(servers ...Server) {
 // chunkEntries is the number of entries in a snapshot chunk.
 const chunkEntries = 2
 
-// fill copies the state into the messages that carry snapshot chunks.
-func (s *server) fill(messages []Message) {
+// fill copies the state into the messages that carry snapshot chunks, and drops those past the last chunk.
+func (s *server) fill(messages []Message) []Message {
+	messages = slices.DeleteFunc(messages, func(m Message) bool {
+		return m.Type == Snapshot && m.Chunk*chunkEntries >= m.Meta.Index
+	})
 	for i := range messages {
 		if m := &messages[i]; m.Type == Snapshot {
-			from := min(m.Chunk*chunkEntries, m.Meta.Index)
+			from := m.Chunk * chunkEntries
 			to := min(from+chunkEntries, m.Meta.Index)
 			m.Data, _ = json.Marshal(s.state[from:to])
 			m.Last = to == m.Meta.Index
 		}
 	}
+	return messages
 }
 
 // take applies a Ready to the state machine, and queues its writes until flush.
 func (s *server) take(t testing.TB, rd Ready) {
-	s.fill(rd.Messages)
 	for _, c := range rd.Chunks {
 		s.incoming = appendChunk(t, s.incoming, c)
 	}

@@ -265,6 +265,7 @@ func (s *stage) settle(id ID) {
 		rd := sv.raft.Ready()
 		commit := sv.raft.Commit()
 		s.tellNotes(id, rd.Notes)
+		rd.Messages = sv.fill(rd.Messages)
 		sv.take(s.t, rd)
 		s.send(rd.Messages)
 		s.tellWrite(id, rd)

@@ -155,24 +155,26 @@ func TestSnapshotResumesAfterRestart(t *testing.T) {
 	c.cutOff[behind] = true
 	c.write(100, 20_000)
 	c.cutOff[behind] = false
+	hasTwoChunks := func() bool { return c.disks[behind].Staged != nil && c.disks[behind].Staged.Next == 2 }
 	for range 100 {
 		c.now += 10 * time.Millisecond
 		for _, id := range c.ids {
 			c.step(id, Tick{})
 		}
 		for range 2 { // slowly
-			if len(c.mail) > 0 {
+			if len(c.mail) > 0 && !hasTwoChunks() {
 				m := c.mail[0]
 				c.mail = c.mail[1:]
 				c.step(m.to, Received{From: m.from, Data: m.data})
 			}
 		}
-		if s := c.disks[behind].Staged; s != nil && s.Next == 2 {
+		if hasTwoChunks() {
 			break
 		}
 	}
 	require.Equal(t, uint64(2), c.disks[behind].Staged.Next)
 	meta := c.disks[behind].Staged.Meta
+	c.mail = nil // the chunks in flight are lost
 	c.restart(behind)
 	chunks := map[uint64]bool{}
 	for range 200 {

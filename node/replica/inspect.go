@@ -39,6 +39,7 @@ type View struct {
 	Round        uint64       // see raft.Raft.Round
 	Transferring raft.ID      // the target of a leadership transfer, or None
 	Sending      uint64       // the index of the snapshot that a leader sends, or 0
+	StateBytes   int          // the size of the state
 	Copies       int          // extra copies of the state, held to send or receive a snapshot
 	Tracked      int          // total size of the maps and slices that track requests, to detect leaks
 }
@@ -48,6 +49,7 @@ func (r *Replica) Look(v *View) {
 	v.Vote, v.Wait, v.Stable, v.Entries = r.raft.Vote(), r.raft.Wait(), r.raft.Stable(), r.raft.Entries()
 	v.Round, v.Transferring = r.raft.Round(), r.raft.Transferring()
 	v.Sending, _ = r.raft.Streaming()
+	v.StateBytes = r.store.SnapshotBytes()
 	v.Copies = 0
 	if r.outgoing != nil {
 		v.Copies++

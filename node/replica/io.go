@@ -131,7 +131,7 @@ type Send struct {
 
 // Persist asks the driver to make the hard state and the entries durable in one write, and then to pass a
 // [Persisted] input with the same Token to Step. The entries replace the tail of the log, starting at the
-// index of Entries[0].
+// index of Entries[0]. A Persist that has only a Token waits for the earlier writes.
 type Persist struct {
 	Token uint64
 	Hard  *raft.HardState // nil if unchanged

@@ -13,8 +13,8 @@ import (
 // treats the data as opaque. The sender fills each chunk from a snapshot of its store, and the receiver
 // assembles a new store from the chunks.
 
-// fillChunk adds the chunk's data to a Snapshot message. It returns false if the receiver requested a
-// chunk that does not exist.
+// fillChunk adds the chunk's data to a Snapshot message. It returns false if there is no such chunk,
+// which happens when the window reaches past the end of the snapshot.
 func (r *Replica) fillChunk(m *raft.Message) bool {
 	if r.outgoing == nil || r.outgoing.Applied() != m.Meta.Index {
 		if r.store.Applied() != m.Meta.Index {
@@ -44,6 +44,10 @@ func (r *Replica) stage(chunks []raft.Chunk) {
 		r.effects = append(r.effects, Stage{Meta: c.Meta, Number: c.Number, Chunk: chunk})
 	}
 }
+
+// needsSync reports whether the reply to a chunk must wait for the disk. Chunks need not be durable, but without
+// this wait they would pile up in front of a slow disk. With two syncs per window, the network and the disk overlap.
+func needsSync(c raft.Chunk) bool { return (c.Number+1)%(limits.InflightChunksMax/2) == 0 }
 
 // install replaces the store with the completely received snapshot.
 func (r *Replica) install(in *raft.Install) {

@@ -261,10 +261,8 @@ func TestPebbleHoldsWhatMemoryHolds(t *testing.T) {
 		t.Repeat(map[string]func(t *rapid.T){
 			"persist": func(t *rapid.T) {
 				batch, leaves := drawBatch(t, tw.latest().disk), nothing
-				for _, p := range batch {
-					if p.Hard != nil || len(p.Entries) > 0 {
-						leaves = durable
-					}
+				if len(batch) > 0 {
+					leaves = durable
 				}
 				tw.write(t, call{leaves, func(s storage.Store) error { return s.Persist(batch) }})
 			},

@@ -207,8 +207,8 @@ func (r *referenceIncarnation) applyEffect(e replica.Effect) {
 		if a, is := e.(replica.Apply); is && w.isChecking() {
 			r.program.trackLeases(s, &a.Change)
 		}
-		if _, staged := e.(replica.Stage); staged {
-			w.availability.progressedAt, s.progressedAt = w.now, w.now
+		if chunk, staged := e.(replica.Stage); staged {
+			w.recordChunk(s, &chunk)
 		}
 		s.disk.queue = append(s.disk.queue, e)
 	case replica.Reply:

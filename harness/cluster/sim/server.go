@@ -69,6 +69,7 @@ type server struct {
 	timers          livenessTimers
 	leaderChangedAt time.Duration          // when its leader or term last changed
 	progressedAt    time.Duration          // when it last advanced its log or snapshot, or was up to date
+	transfer        snapshotTransfer       // the snapshot that it is receiving
 	lastID          uint64                 // ID of the latest request in this incarnation
 	waiting         map[uint64]func(reply) // reply callbacks, by request ID
 }

@@ -194,6 +194,51 @@ func (w *World) majorityRepliedAt(s *server) time.Duration {
 	return times[(len(times)-1)/2]
 }
 
+// snapshotTransfer tracks how far a follower has come in its attempts to receive a snapshot.
+type snapshotTransfer struct {
+	beganAt time.Duration // when the latest attempt began
+	chunks  uint64        // the most chunks that an attempt has staged
+}
+
+// recordChunk counts a staged chunk as progress, unless the follower had come as far before a needless restart.
+func (w *World) recordChunk(s *server, chunk *replica.Stage) {
+	t := &s.transfer
+	if chunk.Number >= t.chunks || w.mayRestartTransfer(s) {
+		t.chunks = chunk.Number + 1
+		w.availability.progressedAt, s.progressedAt = w.now, w.now
+	}
+
+	if chunk.Number == 0 {
+		t.beganAt = w.now
+	}
+	if chunk.Chunk.Last {
+		t.chunks = 0
+	}
+}
+
+// mayRestartTransfer reports whether the snapshot transfer to s had a reason to go back: a fault or an election
+// since it began, a change of members, or a log so small that the workload can fill it.
+func (w *World) mayRestartTransfer(s *server) bool {
+	leader, since := w.currentLeader(), s.transfer.beganAt
+	if leader == nil || w.opts.Replica.Bounds.WithDefaults().LogBytes < limits.LogBytesMax {
+		return true
+	}
+	return max(s.leaderChangedAt, leader.leaderChangedAt) > since || !w.isServedSince(s, leader, since)
+}
+
+// isServedSince reports whether s is a member that follows leader, and no fault has touched the two since the given
+// time.
+func (w *World) isServedSince(s, leader *server, since time.Duration) bool {
+	if !w.network.isReliableSince(since) || s.status.Leader != leader.id || w.Changing() {
+		return false
+	}
+	if _, member := leader.status.Configuration.Find(s.id); !member {
+		return false
+	}
+	nodes := w.healthyMajority(since)
+	return slices.Contains(nodes, s.slot.node) && slices.Contains(nodes, leader.slot.node)
+}
+
 // checkCatchUp checks that a lagging follower makes progress within catchUpTimeouts election timeouts. It
 // allows extra time if the network, the servers or the disks are configured to be slow.
 func (w *World) checkCatchUp(s *server) {
@@ -207,14 +252,7 @@ func (w *World) checkCatchUp(s *server) {
 	if max(s.progressedAt, s.leaderChangedAt, leader.leaderChangedAt) >= since {
 		return // recent progress, or a recent election
 	}
-	if !w.network.isReliableSince(since) || s.status.Leader != leader.id || w.Changing() {
-		return
-	}
-	if _, member := leader.status.Configuration.Find(s.id); !member {
-		return
-	}
-	if nodes := w.healthyMajority(since); slices.Contains(nodes, s.slot.node) &&
-		slices.Contains(nodes, leader.slot.node) {
+	if w.isServedSince(s, leader, since) {
 		w.warn(catchUpRuleKey, s.id, fmt.Sprintf(
 			"%s has been at entry %d for %v, although it hears %s, which has committed entry %d",
 			s.id, s.status.Commit, w.now-s.progressedAt, leader.id, leader.status.Commit))

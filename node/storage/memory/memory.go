@@ -73,15 +73,11 @@ func (m *Store) Persist(batch []replica.Persist) error {
 	if err != nil {
 		return fmt.Errorf("persist in memory: %w", err)
 	}
-	if !slices.ContainsFunc(batch, isNonEmpty) {
+	if len(batch) == 0 {
 		return nil
 	}
 	m.write(write{persists: batch, after: after}, synced)
 	return nil
-}
-
-func isNonEmpty(p replica.Persist) bool {
-	return p.Hard != nil || p.Install != nil || len(p.Entries) > 0
 }
 
 // Apply stores changes of the key-value state, as in Pebble.

@@ -129,7 +129,7 @@ func TestRecordsAndSyncsMatchMemoryStore(t *testing.T) {
 				meta := storagetest.Meta(d.between(at.Base, at.Applied), 1)
 				both(0, func(s storage.Store) error { return s.Compact(meta) })
 			case 9:
-				both(0, func(s storage.Store) error { return s.Persist([]replica.Persist{{Token: 1}}) })
+				both(1, func(s storage.Store) error { return s.Persist([]replica.Persist{{Token: 1}}) })
 				require.NoError(t, s.Close())
 				s = open(t, counted())
 			}

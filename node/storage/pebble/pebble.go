@@ -105,6 +105,9 @@ func (p *Store) Persist(batch []replica.Persist) error {
 				return err
 			}
 		}
+		if len(batch) > 0 && b.Empty() {
+			return b.LogData(nil, nil) // an empty batch would not sync the earlier writes
+		}
 		return nil
 	})
 }

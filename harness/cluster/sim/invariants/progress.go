@@ -25,8 +25,8 @@ var monotoneProgress = rulebook.ByID("I7")
 //   - A leader accepts no command while its uncommitted entries exceed Bounds.UncommittedBytes.
 var boundedGrowth = rulebook.ByID("D15")
 
-// maxLogGrowthFactor limits how far a leader's log may grow while the leader sends a snapshot. The log may then
-// keep up to maxLogGrowthFactor × Config.SnapshotMargin applied entries. Package raft uses the same limit.
+// maxLogGrowthFactor limits the applied entries in a log to this multiple of Config.SnapshotMargin. It does not apply
+// to a leader that has sent a snapshot, and keeps entries for its receiver. Package steps checks that bound.
 const maxLogGrowthFactor = 16
 
 // checkCommit checks a server's commit index after a step.
@@ -107,7 +107,9 @@ func (l *Ledger) checkGrowth(sv *server, s *replica.Status) {
 				sv.id, sv.lastProposal, waited, l.bounds.UncommittedBytes)
 		}
 	}
-	if kept := s.Applied + 1 - s.FirstIndex; s.Applied >= s.FirstIndex && kept > maxLogGrowthFactor*l.margin {
+	kept := s.Applied + 1 - s.FirstIndex
+	maySpare := s.Role == raft.Leader && sv.sentSnapshot > 0
+	if !maySpare && s.Applied >= s.FirstIndex && kept > maxLogGrowthFactor*l.margin {
 		l.recordDesignDifference(boundedGrowth, sv, "%s keeps %d applied entries in its log, more than the limit of %d",
 			sv.id, kept, maxLogGrowthFactor*l.margin)
 	}

@@ -22,7 +22,7 @@ const (
 	// entry as soon as the entry is both durable and committed, and no sooner.
 	ruleWriteSchedule = "D45"
 	// Compaction leaves the last Config.SnapshotMargin applied entries in the log, for followers that lag
-	// slightly. While a snapshot is being sent, it also leaves all entries after the snapshot. Otherwise the
+	// slightly. It also leaves the entries that the receiver of a snapshot still lacks. Otherwise the
 	// receiver would need a second snapshot to catch up (paper §7).
 	ruleCompactionMargin = "D28"
 	// A server's memory use is bounded. The log, the snapshot chunks and the request tables have size limits,
@@ -30,14 +30,8 @@ const (
 	ruleSizeLimits = "D15"
 )
 
-const (
-	// diskTimeouts is the number of election timeouts after which a write counts as hung.
-	diskTimeouts = 4
-	// maxLogGrowthFactor limits how long a server may put off compaction while it is sending a snapshot. It
-	// must compact once the number of applied entries in its log reaches this multiple of
-	// Config.SnapshotMargin.
-	maxLogGrowthFactor = 16
-)
+// diskTimeouts is the number of election timeouts after which a write counts as hung.
+const diskTimeouts = 4
 
 // diskModel tracks the writes that a server has issued, and those confirmed as durable.
 type diskModel struct {
@@ -67,7 +61,7 @@ func newDiskModel(found *replica.Disk) diskModel {
 
 // checkWrites checks the server's writes, and its stable and applied indexes.
 func (j *Judge) checkWrites() {
-	d, b, a := &j.disk, j.before, j.after
+	d, a := &j.disk, j.after
 	stable := j.recordPersisted()
 	d.rewritten = false
 	for _, e := range j.effects {
@@ -93,11 +87,6 @@ func (j *Judge) checkWrites() {
 			a.Applied, a.Commit, a.Stable)
 	case a.SnapshotsInstalled != d.installed:
 		j.fail(ruleWriteSchedule, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
-	case j.leaderChanged || j.mayHaveLostLeader() || d.installed != b.SnapshotsInstalled:
-		// Do not call checkCompaction. It predicts the result of a single compaction, and the server may have
-		// compacted its log twice in this step.
-	default:
-		j.checkCompaction()
 	}
 }
 
@@ -129,7 +118,7 @@ func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 	d := &j.disk
 	repeatsHard := p.Hard != nil && *p.Hard == d.hard
 	isEmpty := p.Hard == nil && p.Install == nil && len(p.Entries) == 0
-	if repeatsHard || isEmpty {
+	if repeatsHard || (isEmpty && !hasEffect[replica.Stage](j.effects)) {
 		j.fail(ruleNoRedundantIO, "wrote to its disk what the disk already had")
 	}
 	if p.Hard != nil {
@@ -160,9 +149,13 @@ func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 // little wastes memory. Compacting too much discards entries that a lagging follower may still need.
 func (j *Judge) checkCompaction() {
 	b, a := j.before, j.after
+	if j.leaderChanged || j.mayHaveLostLeader() || a.SnapshotsInstalled != b.SnapshotsInstalled {
+		return // the server may have compacted its log twice in this step
+	}
+
 	margin, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
 	want := b.base.Index
-	if j.logExceedsLimit() {
+	if j.logExceeds(j.cfg.Bounds.LogBytes) {
 		// When the log takes too many bytes, the server has to compact more than usual. It should keep a quarter
 		// of the applied entries, or Config.SnapshotMargin of them if that is fewer.
 		want = a.Applied - min(margin, held/4)
@@ -170,12 +163,13 @@ func (j *Judge) checkCompaction() {
 		// Normally the server compacts once its log holds 2*Config.SnapshotMargin applied entries, and keeps
 		// the last Config.SnapshotMargin of them.
 		want = a.Applied - margin
-		// A follower that is receiving a snapshot will need the entries after it. Keep those too, unless the
-		// log has grown too long.
-		if a.Sending > 0 && held < maxLogGrowthFactor*margin {
-			want = max(b.base.Index, min(want, a.Sending))
-		}
 	}
+	if j.lead != nil {
+		want = j.spareForReceivers(want)
+	} else if a.Role == raft.Leader {
+		want = min(want, a.base.Index) // without a model of its peers, any entry may be needed
+	}
+
 	if a.base.Index > want {
 		j.fail(ruleCompactionMargin,
 			"compacted its log up to entry %d, but had to keep the entries after %d for followers", a.base.Index, want)
@@ -185,12 +179,36 @@ func (j *Judge) checkCompaction() {
 	}
 }
 
-// logExceedsLimit reports whether the log was larger than Bounds.LogBytes before this step's compaction.
+// spareForReceivers returns how far a leader must compact, if it would compact up to index but for the followers that
+// catch up by a snapshot. It waits for them until its log exceeds Bounds.LogBytes by the size of the state. Until then,
+// it also skips a compaction that would get less than halfway to index.
+func (j *Judge) spareForReceivers(index uint64) uint64 {
+	base := j.before.base.Index
+	if index == base {
+		return base
+	}
+
+	oldest, least := base, base+(index-base)/2
+	if j.logExceeds(j.cfg.Bounds.LogBytes + j.before.StateBytes) {
+		oldest, least = base+1, base
+	}
+	for _, p := range j.lead.peers {
+		isWaitedFor := p.chunk.snapshot > 0 && j.raftClock < p.heardAt+idleTimeouts*j.cfg.ElectionTimeout
+		if reached := max(p.chunk.snapshot, p.match); isWaitedFor && reached >= oldest {
+			index = min(index, reached)
+		}
+	}
+	if index < least {
+		return base
+	}
+	return index
+}
+
+// logExceeds reports whether the log was larger than bound before this step's compaction.
 //
-// If Bounds.LogBytes has its default value, it returns false without measuring the log, because no simulated
+// From the default of Bounds.LogBytes on, it returns false without measuring the log, because no simulated
 // log grows that large.
-func (j *Judge) logExceedsLimit() bool {
-	bound := j.cfg.Bounds.LogBytes
+func (j *Judge) logExceeds(bound int) bool {
 	return bound < limits.LogBytesMax && entriesSize(j.after.Entries)+entriesSize(j.before.between(0,
 		j.after.base.Index)) > bound
 }

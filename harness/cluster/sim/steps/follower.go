@@ -91,6 +91,8 @@ func (j *Judge) expectEarlyReply(reply raft.Message) {
 //
 //   - The snapshot is ahead of the follower's commit index.
 //   - The chunk is the next one in order.
+//
+// The follower may then also stage the following chunks, which it has received early.
 func (j *Judge) handleChunk(m *raft.Message) {
 	b, meta := j.before, m.Meta
 	done := raft.Message{
@@ -101,21 +103,25 @@ func (j *Judge) handleChunk(m *raft.Message) {
 		due = s.Next
 	}
 	takes := meta.Index > b.Commit && m.Chunk == due
+	needed, isComplete := due, false
+	for _, e := range j.effects {
+		if s, is := e.(replica.Stage); is && s.Number == needed {
+			needed, isComplete = needed+1, s.Chunk.Last
+		}
+	}
+
 	last, commit := b.LastIndex, b.Commit
 	switch {
 	case meta.Index <= b.Commit:
 		j.expectMessage(ruleSnapshotResumption, done)
-	case takes && m.Last:
+	case isComplete:
 		j.expectMessage(ruleSnapshotResumption, done)
 		commit = meta.Index
 		if !b.holds(meta.Index, meta.Term) { // a log that matches the snapshot is kept (Figure 13, rule 6)
 			last = meta.Index
 		}
 	default:
-		next := raft.Message{Type: raft.SnapshotReply, To: m.From, Term: m.Term, Meta: meta, Chunk: due}
-		if takes {
-			next.Chunk++
-		}
+		next := raft.Message{Type: raft.SnapshotReply, To: m.From, Term: m.Term, Meta: meta, Chunk: needed}
 		j.expectMessage(ruleSnapshotResumption, next)
 	}
 	if stages := hasEffect[replica.Stage](j.effects); stages && !takes {

@@ -118,7 +118,8 @@ func (j *Judge) Stepped(
 // stepChecks lists the checks of a step, in order. Each check relies on the earlier checks.
 var stepChecks = [...]func(*Judge){
 	(*Judge).checkWrites, (*Judge).checkElections, (*Judge).checkExpectedMessages, (*Judge).checkLeader,
-	(*Judge).checkKeyLeases, (*Judge).updateStore, (*Judge).checkRequests, (*Judge).updateAndCheckDisk,
+	(*Judge).checkCompaction, (*Judge).checkKeyLeases, (*Judge).updateStore, (*Judge).checkRequests,
+	(*Judge).updateAndCheckDisk,
 }
 
 // begin prepares the Judge to check a new step. It reads the server's new state into j.after, advances the

@@ -24,6 +24,14 @@ type owedMessage struct {
 	optional bool   // the judge cannot tell whether the message is required
 }
 
+// isCoveredBy reports whether m says the same as o, for the same or a later round of reads. Of such messages, a
+// server whose disk hangs keeps only the latest.
+func (o *owedMessage) isCoveredBy(m *raft.Message) bool {
+	later := o.Message
+	later.Round = max(o.Round, m.Round)
+	return sameMessage(&later, m)
+}
+
 // expectMessage records that the given rule requires the server to send m.
 //
 // A message may depend on state that the server is still writing, such as a vote. It therefore becomes due
@@ -63,6 +71,8 @@ func (j *Judge) checkExpectedMessages() {
 		case o.optional:
 			j.owed = slices.Delete(j.owed, i, i+1)
 		case !due(o):
+		case slices.ContainsFunc(j.sent, o.isCoveredBy):
+			j.owed = slices.Delete(j.owed, i, i+1)
 		case stray != nil && stray.To == o.To:
 			j.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
 		default:

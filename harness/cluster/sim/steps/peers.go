@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"senkei/internal/base/textfmt"
+	"senkei/node/limits"
 	"senkei/node/raft"
 )
 
@@ -52,8 +53,10 @@ type peer struct {
 	heardAt      time.Duration
 	removalIndex uint64 // index of the entry that removed the peer, or 0
 
-	chunk  chunk // the chunk in flight, while streaming
-	sentAt time.Duration
+	chunk       chunk         // the first unsent chunk; its snapshot stays set until the peer has caught up
+	neededChunk uint64        // the chunk that the peer last asked for
+	lastChunk   chunk         // the latest chunk sent that ended a snapshot
+	chunkAt     time.Duration // when a chunk was last sent or answered
 
 	catchUpTo    uint64 // target index of a learner's catch-up round
 	catchUpSince time.Duration
@@ -131,8 +134,11 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 	if m.Type == raft.SnapshotReply {
 		s := p.chunk.snapshot
 		isCurrent := p.isStreaming() && s == l.snapshot && s == m.Meta.Index
-		if isCurrent && m.Chunk != p.chunk.number {
-			p.expectChunk(chunk{s, m.Chunk}, now)
+		if isCurrent {
+			p.neededChunk, p.chunkAt = m.Chunk, now
+			for n := max(p.chunk.number, m.Chunk); n < m.Chunk+limits.InflightChunksMax; n++ {
+				p.expectChunk(chunk{s, n}, now)
+			}
 		}
 		return
 	}
@@ -160,6 +166,9 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 			}
 			j.predictSnapshotRelease(now)
 		}
+		if p.match >= b.Applied {
+			p.chunk = chunk{}
+		}
 	}
 }
 
@@ -180,8 +189,10 @@ func (j *Judge) handleRejection(p *peer, m *raft.Message) {
 }
 
 func (p *peer) expectChunk(c chunk, now time.Duration) {
-	p.chunk = c
-	p.sentAt = now
+	if c.number == 0 {
+		p.neededChunk = 0
+	}
+	p.chunk, p.chunkAt = chunk{c.snapshot, c.number + 1}, now
 	p.chunks = append(p.chunks, c)
 }
 
@@ -212,9 +223,9 @@ func (j *Judge) predictSnapshotChunk(p *peer) {
 	case p.chunk.snapshot != l.snapshot:
 		// p has not started on the current snapshot, so it gets the first chunk.
 		p.expectChunk(chunk{l.snapshot, 0}, j.raftClock)
-	case j.raftClock >= p.sentAt+j.cfg.ElectionTimeout:
-		// The chunk has gone unanswered for too long, so the leader repeats it.
-		p.expectChunk(p.chunk, j.raftClock)
+	case p.heardAt >= p.chunkAt+j.cfg.ElectionTimeout:
+		// p has answered only heartbeats for too long, so the leader repeats the chunk that p needs.
+		p.expectChunk(chunk{l.snapshot, p.neededChunk}, j.raftClock)
 	}
 }
 
@@ -260,6 +271,7 @@ func (j *Judge) checkSends() {
 // entries and, if heartbeat is true, a heartbeat.
 func (j *Judge) checkSendsTo(p *peer, heartbeat bool) {
 	a := j.after
+	p.dropChunksPastEnd()
 	empty, full := 0, 0
 	for _, m := range j.sent {
 		switch {
@@ -303,10 +315,21 @@ func (j *Judge) checkSendsTo(p *peer, heartbeat bool) {
 	p.probes = 0
 }
 
+// dropChunksPastEnd stops expecting the part of a window that lies beyond the snapshot's last chunk.
+func (p *peer) dropChunksPastEnd() {
+	p.chunks = slices.DeleteFunc(p.chunks, func(c chunk) bool {
+		return c.snapshot == p.lastChunk.snapshot && c.number > p.lastChunk.number
+	})
+}
+
 func (j *Judge) checkChunkSent(p *peer, m *raft.Message) {
 	switch {
 	case len(p.chunks) > 0 && p.chunks[0] == chunk{m.Meta.Index, m.Chunk}:
 		p.chunks = p.chunks[1:]
+		if m.Last {
+			p.lastChunk = chunk{m.Meta.Index, m.Chunk}
+			p.dropChunksPastEnd()
+		}
 	case !p.isStreaming():
 		j.fail(ruleCompactionMargin, "sent %s a snapshot, although its log holds entry %d, which is due there",
 			p.id, p.next)
