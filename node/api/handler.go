@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -59,6 +60,9 @@ type Handler struct {
 	replies     *quota              // limits the replies that clients have not read
 	watches     *semaphore.Weighted
 	backlog     *backlog
+
+	copying, encoding throttle     // of large request bodies, and of large replies
+	slowUploads       atomic.Int64 // counts the uploads that have failed with errSlowUpload
 }
 
 // HandlerOptions configures a Handler.
@@ -84,6 +88,8 @@ func NewHandler(store Store, options HandlerOptions) *Handler {
 		replies:     newQuota(limits.RepliesBytesMax, limits.QueuedRepliesMax),
 		watches:     semaphore.NewWeighted(int64(watches)),
 		backlog:     newBacklog(limits.BacklogBytesMax, transferGrace),
+		copying:     newThrottle(),
+		encoding:    newThrottle(),
 	}
 }
 
@@ -183,8 +189,11 @@ func (h *Handler) serveRequest(w http.ResponseWriter, r *http.Request, path stri
 func (h *Handler) execute(w http.ResponseWriter, r *http.Request, path string) (
 	replica.Request, replica.Reply, *Error) {
 	deadline := time.Now().Add(queueTimeout)
-	if !hasSmallBody(r) {
-		body := h.newUpload(w, r, deadline)
+	if r.ContentLength < 0 || r.ContentLength > limits.SmallBodyBytesMax {
+		body := &upload{
+			ReadCloser: r.Body, handler: h, ctx: r.Context(), deadline: deadline,
+			control: http.NewResponseController(w),
+		}
 		defer body.release()
 		r = new(*r) // a handler must not modify its request
 		r.Body = body

@@ -73,18 +73,21 @@ type OpResult struct {
 	More     bool   `json:"more"`
 }
 
-// writeReply writes the response to a successful request. It builds the JSON by hand, because this is the hot path. The
-// field names must match the JSON tags of Reply, RangeReply and TxnReply, into which the client decodes the response.
+// writeReply writes the response to a successful request.
 func (h *Handler) writeReply(w http.ResponseWriter, req replica.Request, reply replica.Reply) {
 	switch {
 	case req.Change != nil:
 		writeJSON(w, Members{Members: toMembers(reply.Configuration)})
-		return
 	case req.Transfer != nil:
 		writeJSON(w, Leader{Leader: reply.Leader, LeaderAddress: h.address(reply.Leader)})
-		return
+	default:
+		writeResponse(w, http.StatusOK, encodeResult(req, reply.Result))
 	}
-	result := reply.Result
+}
+
+// encodeResult returns the JSON for the result of a read or a command. It builds it by hand, because this is the hot
+// path. The field names must match the JSON tags of Reply, RangeReply and TxnReply.
+func encodeResult(req replica.Request, result kv.Result) []byte {
 	b := make([]byte, 0, replyBytes(&result))
 	b = append(b, '{')
 	switch {
@@ -101,7 +104,7 @@ func (h *Handler) writeReply(w http.ResponseWriter, req replica.Request, reply r
 	default:
 		b = appendWrite(b, req.Command.Op, result)
 	}
-	writeResponse(w, http.StatusOK, append(b, '}', '\n'))
+	return append(b, '}', '\n')
 }
 
 func appendRead(b []byte, q kv.Query, result kv.Result) []byte {

@@ -249,26 +249,25 @@ func decodeStrict(text string, into any) error {
 	return strict.Unmarshal([]byte(text), into, strict.RejectUnknownMembers(true))
 }
 
-// hasSmallBody reports whether the request declares a body that needs no reservation of memory.
-func hasSmallBody(r *http.Request) bool {
-	return 0 <= r.ContentLength && r.ContentLength <= limits.SmallBodyBytesMax
-}
-
 // readBody reads the whole request body. It refuses a body that is longer than sizeBytesMax, even if the request
 // declares no length.
 func readBody(r *http.Request, sizeBytesMax int64) (string, *Error) {
 	if r.ContentLength > sizeBytesMax {
 		return "", refuse(replica.TooLarge, "the body has %d bytes, more than %d", r.ContentLength, sizeBytesMax)
 	}
+	if r.ContentLength >= 0 {
+		sizeBytesMax = r.ContentLength
+	}
+
 	var data []byte
 	var err error
-	if hasSmallBody(r) {
+	if body, mayBeLarge := r.Body.(*upload); mayBeLarge {
+		data, err = body.readAll(sizeBytesMax)
+	} else {
 		data = make([]byte, r.ContentLength)
 		_, err = io.ReadFull(r.Body, data)
-	} else {
-		// The buffer grows with the bytes that arrive, because a declared length costs the client nothing.
-		data, err = io.ReadAll(io.LimitReader(r.Body, sizeBytesMax+1))
 	}
+
 	switch {
 	case errors.Is(err, errNoRoom), errors.Is(err, errSlowUpload):
 		return "", refuse(replica.Overloaded, "%v", err)

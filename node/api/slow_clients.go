@@ -1,10 +1,12 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"net/http"
+	"runtime"
 	"sync"
 	"time"
 
@@ -19,8 +21,8 @@ import (
 const (
 	// transferGrace is how long a client may take to send or read a body while other requests wait for memory.
 	transferGrace = time.Second
-	// replyTimeout limits a reply's wait for memory. It leaves time for the eviction of slow readers.
-	replyTimeout = 2 * transferGrace
+	// evictionWait limits the wait for memory that slow clients hold. It leaves time for one round of evictions.
+	evictionWait = 2 * transferGrace
 )
 
 var (
@@ -28,19 +30,19 @@ var (
 	errSlowUpload = errors.New("the body came too slowly while other requests waited for memory")
 )
 
-// watchdog interrupts a transfer that has lasted transferGrace, if requests wait for a quota.
+// watchdog interrupts a transfer that has outlasted its grace period, if requests wait for a quota.
 type watchdog struct {
 	mu             sync.Mutex
 	timer          *time.Timer
 	stopped, fired bool
 }
 
-func startWatchdog(contended *quota, setDeadline func(time.Time) error) *watchdog {
+func startWatchdog(grace time.Duration, contended *quota, setDeadline func(time.Time) error) *watchdog {
 	d := &watchdog{}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	d.timer = time.AfterFunc(transferGrace, func() {
+	d.timer = time.AfterFunc(grace, func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		switch {
@@ -74,90 +76,106 @@ type upload struct {
 	ctx      context.Context
 	deadline time.Time // for the wait for memory
 	control  *http.ResponseController
-	sizeMax  int64
 
-	received            int64
-	inUploads, inBodies int64     // the reserved bytes; at most one is not 0
-	watchdog            *watchdog // nil unless the upload holds memory and waits for its client
+	inUploads, inBodies int64         // the reserved bytes; at most one is not 0
+	waited              time.Duration // for the client, while bytes were reserved
 }
 
-func (h *Handler) newUpload(w http.ResponseWriter, r *http.Request, deadline time.Time) *upload {
-	u := &upload{
-		ReadCloser: r.Body, handler: h, ctx: r.Context(), deadline: deadline,
-		control: http.NewResponseController(w), sizeMax: r.ContentLength,
+// readAll returns the body, or more than sizeMax bytes of it. It fails with errNoRoom or errSlowUpload if the node is
+// short of memory.
+func (u *upload) readAll(sizeMax int64) ([]byte, error) {
+	var pieces [][]byte
+	var received int64
+	buffer := make([]byte, limits.SmallBodyBytesMax+1)
+	for {
+		n, err := u.fill(buffer)
+		if err != nil {
+			return nil, err
+		}
+		received += int64(n)
+		if n < len(buffer) || received > sizeMax {
+			pieces = append(pieces, buffer[:n])
+			break
+		}
+
+		if !u.reservePart(received) && !u.reserveAhead(sizeMax) {
+			return nil, errNoRoom
+		}
+		u.handler.copying.run(func() { pieces = append(pieces, bytes.Clone(buffer)) })
 	}
-	if r.ContentLength < 0 {
-		u.sizeMax = bodyBytesMax
+
+	if received > limits.SmallBodyBytesMax && !u.reserveWhole(u.ctx, min(received, sizeMax)) {
+		return nil, errNoRoom
 	}
-	return u
+	return bytes.Join(pieces, nil), nil
 }
 
-// Read implements io.Reader. It fails with errNoRoom or errSlowUpload if the node is short of memory.
-func (u *upload) Read(p []byte) (int, error) {
-	n, err := u.ReadCloser.Read(p[:min(len(p), limits.SmallBodyBytesMax)])
-	u.received += int64(n)
-
-	var refusal error
-	switch {
-	case u.received <= limits.SmallBodyBytesMax:
-	case err == nil:
-		refusal = u.reservePart()
-	case errors.Is(err, io.EOF):
-		refusal = u.reserveWhole(u.received)
-	default:
-		refusal = u.stopWatchdog()
+// fill reads until the buffer is full or the body ends. Unlike io.ReadFull, it tells that end from a broken connection.
+func (u *upload) fill(buffer []byte) (n int, err error) {
+	if u.inUploads+u.inBodies > 0 {
+		began := time.Now()
+		d := startWatchdog(transferGrace-u.waited, u.handler.bodies, u.control.SetReadDeadline)
+		defer func() {
+			u.waited += time.Since(began)
+			if d.stop() {
+				u.handler.slowUploads.Add(1)
+				err = errSlowUpload
+			}
+		}()
 	}
-	if refusal != nil {
-		return n, refusal
+
+	for n < len(buffer) && err == nil {
+		var read int
+		read, err = u.Read(buffer[n:])
+		n += read
+	}
+	if errors.Is(err, io.EOF) {
+		return n, nil
 	}
 	return n, err
 }
 
-// reservePart makes sure that the bytes received so far are reserved.
-func (u *upload) reservePart() error {
+// reservePart extends the reservation to the bytes received so far, if that needs no wait.
+func (u *upload) reservePart(received int64) bool {
 	if u.inBodies > 0 {
-		return nil
+		return true
 	}
-	if u.handler.uploads.TryAcquire(u.received - u.inUploads) {
-		u.inUploads = u.received
-	} else if err := u.reserveWhole(u.sizeMax); err != nil {
-		return err
+	if !u.handler.uploads.TryAcquire(received - u.inUploads) {
+		return false
 	}
-
-	if u.watchdog == nil {
-		u.watchdog = startWatchdog(u.handler.bodies, u.control.SetReadDeadline)
-	}
-	return nil
+	u.inUploads = received
+	return true
 }
 
-// reserveWhole replaces the upload's reservation by size bytes of Handler.bodies.
-func (u *upload) reserveWhole(size int64) error {
-	if err := u.stopWatchdog(); err != nil {
-		return err
-	}
+// reserveAhead is like reserveWhole for a body that is still arriving. It gives up after evictionWait if other
+// uploads have proved slow meanwhile, because each further one in the queue would take its own grace period.
+func (u *upload) reserveAhead(size int64) bool {
+	ctx, cancel := context.WithCancel(u.ctx)
+	defer cancel()
 
-	if size <= u.inBodies {
+	before := u.handler.slowUploads.Load()
+	timer := time.AfterFunc(evictionWait, func() {
+		if u.handler.slowUploads.Load() > before {
+			cancel()
+		}
+	})
+	defer timer.Stop()
+	return u.reserveWhole(ctx, size)
+}
+
+// reserveWhole replaces the reservation by size bytes of Handler.bodies. It returns false if it has waited in vain.
+func (u *upload) reserveWhole(ctx context.Context, size int64) bool {
+	if u.inBodies > 0 {
 		u.handler.bodies.Release(u.inBodies - size)
-	} else if !u.handler.bodies.take(u.ctx, size-u.inBodies, u.deadline) {
-		return errNoRoom
+	} else if !u.handler.bodies.take(ctx, size, u.deadline) {
+		return false
 	}
 	u.handler.uploads.Release(u.inUploads)
 	u.inUploads, u.inBodies = 0, size
-	return nil
-}
-
-// stopWatchdog returns errSlowUpload if the watchdog has interrupted the upload.
-func (u *upload) stopWatchdog() error {
-	fired := u.watchdog != nil && u.watchdog.stop()
-	u.watchdog = nil
-	if fired {
-		return errSlowUpload
-	}
-	return nil
+	return true
 }
 
 func (u *upload) release() {
-	_ = u.stopWatchdog() // it runs only if the request was refused before the end of its body
 	u.handler.uploads.Release(u.inUploads)
 	u.handler.bodies.Release(u.inBodies)
 }
@@ -166,7 +184,7 @@ func (u *upload) release() {
 func (h *Handler) writeLargeReply(ctx context.Context, w http.ResponseWriter, req replica.Request,
 	reply replica.Reply) {
 	size := int64(replyBytes(&reply.Result))
-	if !h.replies.take(ctx, size, time.Now().Add(replyTimeout)) {
+	if !h.replies.take(ctx, size, time.Now().Add(evictionWait)) {
 		failure := refuse(replica.Overloaded, "the replies under way hold too much memory")
 		if req.Read == nil { // the command has been applied
 			failure.Code, failure.Definite = replica.Timeout, false
@@ -176,8 +194,24 @@ func (h *Handler) writeLargeReply(ctx context.Context, w http.ResponseWriter, re
 	}
 	defer h.replies.Release(size)
 
-	defer startWatchdog(h.replies, http.NewResponseController(w).SetWriteDeadline).stop()
-	h.writeReply(w, req, reply)
+	var body []byte
+	h.encoding.run(func() { body = encodeResult(req, reply.Result) })
+
+	defer startWatchdog(transferGrace, h.replies, http.NewResponseController(w).SetWriteDeadline).stop()
+	writeResponse(w, http.StatusOK, body)
+}
+
+// throttle confines one kind of work to half of the processors. Go's scheduler has no priorities, so hundreds of
+// goroutines that fill large buffers at once would hold up the node's heartbeats.
+type throttle chan struct{}
+
+func newThrottle() throttle { return make(throttle, max(runtime.GOMAXPROCS(0)/2, 1)) }
+
+// run waits for its turn and calls work, which must not block.
+func (t throttle) run(work func()) {
+	t <- struct{}{}
+	defer func() { <-t }()
+	work()
 }
 
 // replyBytes estimates the size of a result in JSON, not counting escapes.

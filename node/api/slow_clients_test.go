@@ -61,15 +61,39 @@ func TestStalledUploadsDelayNobody(t *testing.T) {
 func TestStalledUploadLosesMemoryThatOthersWaitFor(t *testing.T) {
 	play(t, func(t *testing.T, p *virtualNode) {
 		p.uploads.TryAcquire(limits.UploadsBytesMax)
+		p.bodies.TryAcquire(limits.BodiesBytesMax - limits.ValueBytesMax)
 		stalled := p.send(chunkedPut(50_000))
 		time.Sleep(10 * time.Second)
-		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax-bodyBytesMax)
+		requireFree(t, p.bodies.Weighted, 0)
 
 		p.requireServed(chunkedPut(1)+"0\r\n\r\n", 0)
 		p.requireServed(chunkedPut(50_000)+"0\r\n\r\n", transferGrace)
 		requireOverloaded(t, stalled)
-		requireFree(t, p.bodies.Weighted, limits.BodiesBytesMax)
+		requireFree(t, p.bodies.Weighted, limits.ValueBytesMax)
 	})
+}
+
+func TestAQueueOfStalledUploadsIsRefusedTogether(t *testing.T) {
+	play(t, func(t *testing.T, p *virtualNode) {
+		p.uploads.TryAcquire(limits.UploadsBytesMax)
+		for range 200 {
+			p.send(chunkedPut(50_000))
+		}
+		time.Sleep(evictionWait - time.Millisecond)
+		p.requireServed(sizedPut(50_000, 50_000), evictionWait)
+	})
+}
+
+func TestABrokenUploadIsNotStored(t *testing.T) {
+	for _, part := range []string{chunkedPut(1), chunkedPut(50_000), sizedPut(60_000, 50_000)} {
+		play(t, func(t *testing.T, p *virtualNode) {
+			conn := p.send(part)
+			synctest.Wait()
+			require.NoError(t, conn.Close())
+			requireFree(t, p.uploads, limits.UploadsBytesMax)
+			require.Empty(t, p.questions)
+		})
+	}
 }
 
 func largeReply() replica.Reply {
