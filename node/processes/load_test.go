@@ -3,6 +3,7 @@
 package processes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,12 +30,13 @@ type load struct {
 	mu           sync.Mutex
 	homes        []*node // the nodes that the writers may use
 	acknowledged int
+	highestSum   int64         // the highest value of the shared number that any writer has seen
 	last         time.Time     // the time of the last acknowledgement
 	gap          time.Duration // the longest time between acknowledgements
 }
 
 // writer alternates between two kinds of writes: it appends tokens to keys of its own, and
-// adds 1 to a number that all writers share.
+// adds 1 to a number that all writers share. It also reads that number.
 type writer struct {
 	id     int
 	load   *load
@@ -149,6 +151,9 @@ func (w *writer) run() error {
 		if w.lostItsNode() {
 			w.switchNode(turns)
 		}
+		if err := w.readSum(); err != nil {
+			return err
+		}
 		for _, err := range []error{w.append(n), w.increment()} {
 			if err == nil {
 				w.load.acknowledge()
@@ -186,7 +191,33 @@ func (w *writer) append(token int) error {
 	return err
 }
 
+// observeSum records a value of the shared number, and returns the highest so far. The number only grows, so
+// linearizability forbids any operation that begins later to see less.
+func (l *load) observeSum(sum int64) int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.highestSum = max(l.highestSum, sum)
+	return l.highestSum
+}
+
+// readSum returns an error if a read of the shared number is stale.
+func (w *writer) readSum() error {
+	floor := w.load.observeSum(0)
+	reply, err := w.client.Get(w.load.c.t.Context(), sharedKey)
+	if err != nil {
+		return nil // reads may fail during faults
+	}
+
+	sum, err := strconv.ParseInt(cmp.Or(reply.Value, "0"), 10, 64)
+	if err != nil || sum < floor {
+		return fmt.Errorf("%s returned %q after the number had reached %d", w.home.id, reply.Value, floor)
+	}
+	w.load.observeSum(sum)
+	return nil
+}
+
 func (w *writer) increment() error {
+	floor := w.load.observeSum(0)
 	reply, err := w.client.Increment(w.load.c.t.Context(), sharedKey, 1)
 	switch {
 	case err == nil:
@@ -194,6 +225,10 @@ func (w *writer) increment() error {
 		if err != nil {
 			return err
 		}
+		if sum <= floor {
+			return fmt.Errorf("an increment returned %d after the number had reached %d", sum, floor)
+		}
+		w.load.observeSum(sum)
 		w.sums = append(w.sums, sum)
 	case api.Definite(err):
 		w.refused++
