@@ -12,6 +12,8 @@ import (
 	"senkei/history"
 	"senkei/internal/base/profilename"
 	"senkei/nemesis"
+	"senkei/node/limits"
+	"senkei/node/replica"
 	"senkei/workloads"
 )
 
@@ -294,6 +296,10 @@ func drawSwarmProfile(rng *rand.Rand, d *draft) {
 	d.operationCount = pick(rng, 100, 250, 500)
 	d.Safety = time.Duration(3+rng.IntN(20)) * time.Second
 	drawTimes(rng, s)
+	isShipped := d.Seed%shippedSeedInterval == 0 && !d.userNodes
+	if isShipped {
+		s.ElectionTimeout = replica.DefaultElectionTimeout // the draws below scale with it
+	}
 	s.SnapshotMargin = pick(rng, uint64(1), 3, 10, 50, 10_000)
 	s.ChunkBytes = pick(rng, 0, 50, 300)
 	for range d.Nodes {
@@ -312,6 +318,30 @@ func drawSwarmProfile(rng *rand.Rand, d *draft) {
 	d.hold = min(d.Safety, pick[time.Duration](rng, 200, 700, 2000)*time.Millisecond)
 	addVisitors(rand.New(rand.NewPCG(d.Seed, 5)), s) // a separate generator leaves the rest of the plan unchanged
 	addCoincidences(d)
+	if isShipped {
+		useShippedSettings(s)
+	}
+}
+
+// shippedSeedInterval selects the seeds of the "swarm" profile that run the node as it ships: its multiples.
+const shippedSeedInterval = 10
+
+// useShippedSettings gives the nodes the defaults of senkei-node, with --lease-reads if s has leases.
+func useShippedSettings(s *Settings) {
+	s.ElectionTimeout, s.HeartbeatInterval = replica.DefaultElectionTimeout, replica.DefaultHeartbeatInterval
+	s.Tick = replica.TickInterval(s.HeartbeatInterval)
+	s.RequestTimeout = replica.DefaultRequestTimeout
+	s.SnapshotMargin, s.ChunkBytes, s.Bounds = replica.DefaultSnapshotMargin, 0, limits.Bounds{}
+	if s.Lease == 0 {
+		return
+	}
+
+	// This lease is safe only on clocks that keep the promise of --clock-drift.
+	s.Lease = replica.SafeLease(s.ElectionTimeout, replica.DefaultClockDrift)
+	fastest := int(float64(slices.Min(s.Rates)) * (1 + replica.DefaultClockDrift))
+	for i := range s.Rates {
+		s.Rates[i] = min(s.Rates[i], fastest)
+	}
 }
 
 // drawStormProfile enables every fault kind that the simulator supports.

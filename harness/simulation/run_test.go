@@ -20,6 +20,7 @@ import (
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 	"senkei/node/marks"
+	"senkei/node/replica"
 	"senkei/workloads"
 )
 
@@ -220,4 +221,18 @@ func TestRegressionPlansPass(t *testing.T) {
 			require.Empty(t, o.Class, o.Text())
 		})
 	}
+}
+
+func TestEveryTenthSwarmSeedHasTheShippedSettings(t *testing.T) {
+	leases := map[time.Duration]bool{}
+	for seed := uint64(10); seed <= 200; seed += 10 {
+		s := planOf(t, seed, "swarm").Settings
+		require.Equal(t, replica.DefaultElectionTimeout, s.ElectionTimeout)
+		require.Equal(t, replica.DefaultHeartbeatInterval, s.HeartbeatInterval)
+		require.Zero(t, s.Bounds)
+		leases[s.Lease] = true
+	}
+
+	shipped := replica.SafeLease(replica.DefaultElectionTimeout, replica.DefaultClockDrift)
+	require.Equal(t, map[time.Duration]bool{0: true, shipped: true}, leases)
 }

@@ -74,14 +74,15 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&f.clientListen, "client-listen", "127.0.0.1:8080", "host:port to listen on for clients")
 	set.StringVar(&node.Advertise, "advertise", "",
 		"host:port that other nodes tell clients to reach this one (default --client-listen)")
-	set.DurationVar(&own.ElectionTimeout, "election-timeout", 250*time.Millisecond,
+	set.DurationVar(&own.ElectionTimeout, "election-timeout", replica.DefaultElectionTimeout,
 		"silence of the leader after which a node campaigns, at least; each wait is drawn between this and twice this")
-	set.DurationVar(&own.HeartbeatInterval, "heartbeat", 50*time.Millisecond,
+	set.DurationVar(&own.HeartbeatInterval, "heartbeat", replica.DefaultHeartbeatInterval,
 		"interval between two signs of life of the leader")
-	set.DurationVar(&own.RequestTimeout, "request-timeout", time.Second, "how long a client's request may stay open")
+	set.DurationVar(&own.RequestTimeout, "request-timeout", replica.DefaultRequestTimeout,
+		"how long a client's request may stay open")
 	set.BoolVar(&f.leaseReads, "lease-reads", false,
 		"let the leader answer reads that ask for it without asking the others; the same for all nodes")
-	set.Float64Var(&f.clockDrift, "clock-drift", 0.1,
+	set.Float64Var(&f.clockDrift, "clock-drift", replica.DefaultClockDrift,
 		"fraction by which the speeds of the clocks of any two nodes differ at most; --lease-reads counts on it")
 	set.Uint64Var(&own.SnapshotMargin, "snapshot-margin", replica.DefaultSnapshotMargin,
 		"applied entries that stay in the log for nodes that are a little behind")
@@ -227,9 +228,6 @@ func parsePeers(entries []string) (map[raft.ID]string, error) {
 	return peers, nil
 }
 
-// leaseMargin is subtracted from every lease to allow for rounding.
-const leaseMargin = time.Millisecond
-
 func (f *flags) checkTiming() error {
 	cfg := &f.server.Replica
 	election, heartbeat, request := cfg.ElectionTimeout, cfg.HeartbeatInterval, cfg.RequestTimeout
@@ -247,10 +245,6 @@ func (f *flags) checkTiming() error {
 }
 
 // setLease sets the length of the leader's read lease. Without --lease-reads, the length stays 0.
-//
-// After a follower hears from the leader, it grants no votes until ElectionTimeout has passed. The lease must
-// end before then, even if the follower's clock runs fast. So we divide the timeout by 1+clockDrift (thesis
-// §6.4.1).
 func (f *flags) setLease() error {
 	if !(f.clockDrift >= 0 && f.clockDrift <= 0.5) { // also rejects NaN
 		return fmt.Errorf("--clock-drift %v must be between 0 and 0.5, for example 0.1", f.clockDrift)
@@ -259,7 +253,7 @@ func (f *flags) setLease() error {
 		return nil
 	}
 	election := f.server.Replica.ElectionTimeout
-	f.server.Replica.Lease = time.Duration(float64(election)/(1+f.clockDrift)) - leaseMargin
+	f.server.Replica.Lease = replica.SafeLease(election, f.clockDrift)
 	if f.server.Replica.Lease <= 0 {
 		return fmt.Errorf("--election-timeout %v leaves no time for --lease-reads: raise it, for example to 250ms",
 			election)

@@ -23,9 +23,7 @@ const inputsMax = 1024
 // effects. It does not wait for the disk: the disk writer reports back when a write is durable. loop returns
 // nil when ctx ends.
 func (s *Server) loop(ctx context.Context) error {
-	// Tick several times per heartbeat interval, so that heartbeats are on time.
-	interval := min(max(s.cfg.Replica.HeartbeatInterval/4, time.Millisecond), 50*time.Millisecond)
-	ticker := time.NewTicker(interval)
+	ticker := time.NewTicker(replica.TickInterval(s.cfg.Replica.HeartbeatInterval))
 	defer ticker.Stop()
 	var r round
 	for {

@@ -24,6 +24,8 @@ type referenceProgram struct {
 	w        *World
 	ledger   *invariants.Ledger
 	founding raft.Configuration
+
+	latestLedTerm uint64 // the highest term that has had a leader; kept only with read leases
 }
 
 func newReferenceProgram(w *World) *referenceProgram {
@@ -65,6 +67,7 @@ func (p *referenceProgram) start(s *server, now time.Duration) (incarnation, err
 	p.ledger.Started(s.id, found, disk)
 	return &referenceIncarnation{
 		program: p, server: s, replica: r, checker: steps.New(cfg, found, r, &s.status, now),
+		view: replica.View{Vote: found.Hard.Vote},
 	}, nil
 }
 
@@ -125,6 +128,7 @@ func (r *referenceIncarnation) step(now time.Duration, inputs []input) {
 	}
 	commit, last := s.status.Commit, s.status.LastIndex
 	leader, term := s.status.Leader, s.status.Term
+	hard := raft.HardState{Term: term, Vote: r.view.Vote}
 	r.effects = r.replica.Step(now, r.inputs...)
 	s.status = r.replica.Status()
 	if s.status.Leader != leader || s.status.Term != term {
@@ -136,6 +140,9 @@ func (r *referenceIncarnation) step(now time.Duration, inputs []input) {
 	r.replica.Look(&r.view)
 	r.program.ledger.SteppedWithLog(s.id, r.effects, s.status, r.view.Entries)
 	r.checkStep(now)
+	if w.isChecking() && w.opts.Replica.Lease > 0 {
+		r.checkReadLease(now, inputs, hard)
+	}
 	r.inputs, r.checkerInputs = r.inputs[:0], r.checkerInputs[:0]
 }
 

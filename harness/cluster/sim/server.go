@@ -72,6 +72,8 @@ type server struct {
 	transfer        snapshotTransfer       // the snapshot that it is receiving
 	lastID          uint64                 // ID of the latest request in this incarnation
 	waiting         map[uint64]func(reply) // reply callbacks, by request ID
+
+	leaseGrant leaseGrant // survives restarts
 }
 
 // start starts a new incarnation of s from its disk.

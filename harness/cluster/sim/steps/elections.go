@@ -21,7 +21,8 @@ const (
 	// running (thesis §4.2.3, §6.4.1, §9.6).
 	ruleLeaderStickiness = "D25"
 	// Each election timer is randomized between one and two election timeouts. Only a leader's message, a granted vote
-	// or a role change resets the timer early. A voter campaigns when its timer expires (paper §5.2).
+	// or a role change resets the timer early. A voter campaigns when its timer has expired, and an election
+	// timeout has passed on its own clock (paper §5.2).
 	ruleElectionTimers = "D41"
 	// Terms, votes and roles change only as Figure 2 specifies. A candidate asks all other voters for their
 	// votes. It wins as soon as a majority has granted them, and becomes a follower as soon as a majority has
@@ -148,6 +149,7 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 		}
 	case wait > 0:
 		o.rule = ruleLeaderStickiness
+	case j.mayTrustLeader() && j.after.Wait == 0: // the timer has expired early, and the server waits on
 	default:
 		o.leader = raft.None
 		o.resetsTimer = true
@@ -159,6 +161,11 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 		}
 	}
 }
+
+// mayTrustLeader reports whether less than an election timeout may have passed, on the server's own clock, since it
+// heard a leader or started. The node's timers can expire before then, because they count from the previous tick. But
+// no rule may demand that the server acts on them (thesis §3.4, §4.2.3), and with leases, I25 forbids it.
+func (j *Judge) mayTrustLeader() bool { return j.clock < j.voter.refusesVotesUntil.most }
 
 // predictMessage predicts the outcome of a Raft message, and records the reply that the server owes.
 func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
@@ -230,7 +237,8 @@ func (j *Judge) predictStickyRejection(o *prediction, m *raft.Message) bool {
 		}
 		return true
 	}
-	o.inDoubt = leases && j.clock < v.refusesVotesUntil.most
+	challengesLeader := o.leader != raft.None && m.Term > o.term
+	o.inDoubt = (leases || challengesLeader) && j.mayTrustLeader()
 	return o.inDoubt
 }
 

@@ -52,6 +52,7 @@ var table = []Rule{
 	{"I21", "leaders only append", Safety, in("invariants/logs.go")},
 	{"I22", "votes for good logs", Safety, in("invariants/campaigns.go")},
 	{"I24", "confirmed reads", Safety, in("invariants/reads.go")},
+	{"I25", "exclusive read leases", Safety, in("read_leases.go")},
 	{"I26", "a lease lasts and ends", Safety, in("leases.go")},
 	{"I32", "asked for as often as done", Safety, in("invariants/clients.go")},
 
