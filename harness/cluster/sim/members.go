@@ -169,6 +169,11 @@ func (p *referenceProgram) configurations() []raft.Configuration {
 			held = append(held, *e.Configuration)
 		}
 		all = append(all, held...)
+
+		// A configuration takes effect before it reaches the disk.
+		if s.process != nil {
+			all = append(all, s.status.Configuration)
+		}
 	}
 	return all
 }
