@@ -69,6 +69,9 @@ func drawTightProfile(rng *rand.Rand, d *draft) {
 		}
 		b.UncommittedBytes = pick(rng, 0, 300, 1000)
 	}
+	if s.SnapshotMargin <= 3 {
+		b.LogBytes = 300 // so that a slow receiver of a snapshot fills the leader's log, and needs another snapshot
+	}
 	d.combined = append(slices.Clip(faultGroupGenerators), leaderRemoved, receiverFallsSilent, slowDiskDuringSnapshot)
 	d.pauseFactor = pick(rng, time.Duration(1), 8)
 	addCoincidences(d)
