@@ -15,6 +15,7 @@ import (
 
 	"senkei/node/api"
 	"senkei/node/raft"
+	"senkei/node/replica"
 )
 
 var operatorSeeds = flag.Int("operator-seeds", 4, "the number of seeds for TestAClusterSurvivesItsOperator")
@@ -261,7 +262,7 @@ func (o *operator) removeWrongMembers(victim *node) {
 	await(o.t, func() error {
 		_, err := client.RemoveMember(o.t.Context(), wrong.id)
 		require.Error(o.t, err, "%s was removed although %s is dead", wrong.id, victim.id)
-		if api.CodeOf(err) != "no_live_majority" {
+		if api.CodeOf(err) != replica.NoLiveMajority {
 			return err
 		}
 		return nil

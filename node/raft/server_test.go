@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/node/limits"
 	"senkei/node/marks"
 )
 
@@ -50,7 +51,8 @@ type boot struct {
 
 func (s *server) start(t testing.TB, b boot) {
 	cfg := Config{
-		ID: b.id, Seed: b.seed, SnapshotMargin: max(b.margin, 1),
+		InflightChunks: limits.InflightChunksMax,
+		ID:             b.id, Seed: b.seed, SnapshotMargin: max(b.margin, 1),
 		ElectionTimeout: electionTimeout, HeartbeatInterval: heartbeatInterval, Marks: b.marks,
 	}
 	if b.margin == 0 {
