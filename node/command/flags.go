@@ -59,8 +59,8 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&node.Cluster, "cluster", "senkei",
 		"name of the cluster; nodes of different clusters refuse each other")
 	set.StringSliceVar(&f.peers, "peers", nil,
-		"n1=host:7000,n2=host:7000,...: the nodes, this one too, that a new cluster begins with, "+
-			"the same for each of them; later, where to dial nodes, whatever the cluster's configuration says")
+		"n1=host:7000,n2=host:7000,...: the founders of a new cluster, this node too, the same for each of them; "+
+			"on later starts, these addresses override the cluster's own, but add or remove no member")
 	set.StringSliceVar(&f.join, "join", nil,
 		"client host:port,... of members of a running cluster, which are asked to add this node")
 	set.StringVar(&f.dataDir, "data", "", "directory for the log and the state; created if missing")
@@ -87,7 +87,7 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.Uint64Var(&own.SnapshotMargin, "snapshot-margin", replica.DefaultSnapshotMargin,
 		"applied entries that stay in the log for nodes that are a little behind")
 	set.Int64Var(&own.QuotaBytes, "quota-bytes", 0,
-		"size of the store in bytes beyond which this node, as the leader, refuses writes that add data (default none)")
+		"whole number of bytes in the store beyond which this node, as the leader, refuses writes that add data (default none)")
 	set.StringVar(&f.peerCert, "peer-cert", "",
 		"PEM file with the certificate for other nodes; it names --id as a DNS name (see senkei help security)")
 	set.StringVar(&f.peerKey, "peer-key", "", "PEM file with its key")

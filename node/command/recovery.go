@@ -46,7 +46,7 @@ func forceNewCluster(f *flags, stdout io.Writer) error {
 	}
 	store, err := pebble.Open(f.dataDir, pebble.Options{})
 	if err != nil {
-		return fmt.Errorf("%w; if the node still runs, stop it first", err)
+		return err
 	}
 	disks, err := server.OpenDisks(f.dataDir)
 	if err != nil {

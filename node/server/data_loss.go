@@ -1,10 +1,12 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"time"
 
 	"senkei/node/raft"
+	"senkei/node/replica"
 	"senkei/node/transport"
 )
 
@@ -46,15 +48,20 @@ func (s *Server) checkAcknowledged(from raft.ID, m transport.Memory) error {
 	status := s.status.Load()
 	reason := fmt.Sprintf("it had acknowledged entry %d in term %d, and its log ends with %d in term %d",
 		m.Acknowledged, m.Term, status.LastIndex, status.Term)
-	return s.stopForDataLoss(from, reason)
+	loss := s.stopForDataLoss(from, reason)
+	if err := s.cfg.Disks.recordDataLoss(loss); err != nil {
+		s.log.Error("cannot record its loss of data: do not restart this node", "err", err)
+	}
+	return loss
 }
 
 // stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness.
 func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
 	err := fmt.Errorf("the disk of this server is not what it was, says server %q: %s; "+
-		"it neither serves nor votes, as it has forgotten what it promised: "+
-		"bring the disk back, or remove the server from the cluster and add a new one under another name",
-		witness, reason)
+		"%s neither serves nor votes, as it has forgotten what it promised: "+
+		"bring the disk back, or remove the server from the cluster and add a new one under another name; "+
+		"never restore a backup",
+		witness, reason, s.cfg.Replica.ID)
 	if s.dataLossErr.CompareAndSwap(nil, &err) {
 		s.dataLoss <- err
 	}
@@ -67,6 +74,26 @@ func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
 // The port stays open so that the peers learn of the loss: when they dial it, the server refuses them and
 // gives the reason. dataLossLinger must therefore be longer than the interval at which peers redial.
 const dataLossLinger = time.Second
+
+// isNew reports whether a server has yet to see an election. Founders begin in term 1.
+func isNew(status *replica.Status) bool { return status.Term <= 1 }
+
+// isSoleFounder reports whether a server is about to found a cluster on its own.
+func isSoleFounder(status *replica.Status) bool {
+	return isNew(status) && status.Configuration.Voters() == 1
+}
+
+// awaitWitnesses delays a sole founder until any former peers have had time to redial it. If it was wiped after others
+// had joined it, it would otherwise elect itself, and serve an empty store.
+func (s *Server) awaitWitnesses(ctx context.Context) {
+	if s.cfg.Disks == nil || !isSoleFounder(s.status.Load()) {
+		return
+	}
+	select {
+	case <-time.After(dataLossLinger):
+	case <-ctx.Done():
+	}
+}
 
 // lacksAcknowledged reports whether this server has lost an entry that it once acknowledged. Suppose that the
 // leader says in m, "You acknowledged entry 20 in term 5."

@@ -77,6 +77,9 @@ func TestServerWithLostEntriesNeitherServesNorVotes(t *testing.T) {
 	n.storage = before
 	c.restart(n)
 	c.refuses(n, "it had acknowledged entry")
+
+	restarted := &Server{cfg: Config{Disks: openDisks(t, filepath.Dir(n.disks.path))}}
+	require.ErrorContains(t, restarted.loadIdentity(raft.Configuration{}), "it had acknowledged entry")
 }
 
 func TestAServerThatKeepsItsDiskGoesOn(t *testing.T) {

@@ -14,21 +14,24 @@ import (
 // index 1 in term 1, so the logs of unrelated clusters seem to match.
 //
 // The cluster ID separates clusters with different names or founders. A cluster that is set up afresh has the same ID
-// as its predecessor, though. So servers also compare the random names of the disks that they know, and pass these
-// names on to each other. Suppose that n1 knows the disks {n1: A, n2: B}, and n3 connects with the same cluster ID:
+// as its predecessor, though. So each data directory (a disk) also gets a random name when it is created. Servers
+// compare the names that they know, and pass them on to each other.
+//
+// Suppose that n1 knows the disks {n1: A, n2: B}, and n3 connects with the same cluster ID:
 //
 //	n3 knows          n1 concludes
 //	{n3: C}           n3 is a founder that starts late. Accept it, and remember C.
 //	{n2: B, n3: C}    n3 has met our n2, so it is one of us. Accept it.
 //	{n2: X, n3: C}    n3 has met another n2, so it comes from another cluster. Refuse it.
+//	{n1: X, n3: C}    n3 has met another n1. If we are new, we were wiped: stop. Otherwise refuse n3.
 //
 // Each of two clusters with the same founders began with a majority of them. Majorities overlap, so there is a
 // founder on whose disk the two disagree.
 
 // foreignRemedy ends the refusal of a server of another cluster. Both servers log the refusal, and neither knows which
 // of them is in the wrong place.
-const foreignRemedy = "stop the server that does not belong here, and start it with its right directory, " +
-	"or add it with --join, an empty directory and an unused name"
+const foreignRemedy = "stop the server that does not belong here, and start it with its right directory; " +
+	"or remove it if it is a member, and start it with --join, an empty --data and a new --id"
 
 // handshakeFor returns the information that this server sends in its handshake when it connects to a peer: the
 // identity of our directory, and the newest command format that we can read. A leader adds its term and the last log
@@ -74,7 +77,8 @@ func (s *Server) checkHandshake(from raft.ID, m transport.Memory) error {
 	return nil
 }
 
-// admit checks the identity in a peer's handshake, and adopts it if the peer belongs to our cluster.
+// admit checks the identity in a peer's handshake, and records its cluster ID and disks if the peer belongs to our
+// cluster.
 func (s *Server) admit(from raft.ID, m transport.Memory) error {
 	own := s.cfg.Replica.ID
 	theirs, err := decodeIdentity(from, own, m)
@@ -86,21 +90,18 @@ func (s *Server) admit(from raft.ID, m transport.Memory) error {
 	s.admitMu.Lock()
 	defer s.admitMu.Unlock()
 
-	// A cluster keeps dialling its former members for a while. It has no claim on a blank server at such an address,
-	// which may be about to join another cluster.
 	ours := s.cfg.Disks.identity(own)
-	if m.Unlisted && ours.clusterID == "" && len(ours.disks) == 1 {
-		return fmt.Errorf("server %q is new, and the cluster of %q has not added it", own, from)
+	if s.wasWiped(from, m, ours, theirs) {
+		return s.stopForDataLoss(from, "it had another disk before")
 	}
-
-	if err := s.checkIdentity(from, ours, theirs); err != nil {
+	if err := s.checkIdentity(from, m, ours, theirs); err != nil {
 		return err
 	}
 	return s.cfg.Disks.adopt(own, theirs)
 }
 
-// decodeIdentity returns the identity in a handshake. That of an earlier release has no cluster ID, and names at most
-// the disks of the sender and the receiver.
+// decodeIdentity returns the identity in a handshake. A handshake from an earlier release has no cluster ID, and names
+// at most the disks of the sender and the receiver.
 func decodeIdentity(from, to raft.ID, m transport.Memory) (identity, error) {
 	disks := map[raft.ID]string{}
 	if m.Disks != "" {
@@ -112,17 +113,48 @@ func decodeIdentity(from, to raft.ID, m transport.Memory) (identity, error) {
 	return identity{clusterID: m.ClusterID, disks: disks}, nil
 }
 
-// checkIdentity returns an error unless the peer belongs to our cluster, and both servers have their original disks.
-// It verifies the peer first, and only then believes what the peer says about our disk.
-func (s *Server) checkIdentity(from raft.ID, ours, theirs identity) error {
-	own, status := s.cfg.Replica.ID, s.status.Load()
-	_, isMember := status.Configuration.Find(from)
+// wasWiped reports whether a credible peer remembers another disk for this server.
+func (s *Server) wasWiped(from raft.ID, m transport.Memory, ours, theirs identity) bool {
+	if !ours.disagreesOn(s.cfg.Replica.ID, theirs) {
+		return false
+	}
 
-	// A disk that both know proves that they belong together. It outweighs the IDs, which may differ during an
-	// upgrade.
+	// Believe no peer whose own disk is wrong, or whose cluster does not count on us.
+	if ours.disagreesOn(from, theirs) || m.Unlisted {
+		return false
+	}
+
+	// A server that has seen an election belongs to a working cluster. Only a member of that cluster may stop it.
+	status := s.status.Load()
+	if !isNew(status) {
+		isRelated, _ := ours.compareDisks(theirs)
+		_, isMember := status.Configuration.Find(from)
+		return isRelated && isMember
+	}
+
+	// A wiped server remembers nobody, so it has to believe a stranger. It may also have derived a wrong cluster ID,
+	// for example from an edited --peers. It then waits for the word of a leader, which no single leftover of an old
+	// cluster can be. A sole founder cannot wait, because it would elect itself.
+	peerLeads := m.Term > 0
+	return !ours.disagreesOnCluster(theirs) || peerLeads || isSoleFounder(status)
+}
+
+// checkIdentity returns an error unless the peer belongs to our cluster, and knows both servers by the same disks as
+// we do.
+func (s *Server) checkIdentity(from raft.ID, m transport.Memory, ours, theirs identity) error {
+	own := s.cfg.Replica.ID
+
+	// A cluster keeps dialling its former members for a while. It has no claim on a blank server at such an address,
+	// which may be about to join another cluster.
+	isBlank := ours.clusterID == "" && len(ours.disks) == 1
+	if isBlank && m.Unlisted {
+		return fmt.Errorf("server %q is new, and the cluster of %q has not added it", own, from)
+	}
+
+	// If both record the same disk for any server, they belong to one cluster. That outweighs the IDs, which may
+	// differ during an upgrade (see deriveClusterID).
 	isRelated, disksDisagree := ours.compareDisks(theirs)
-	idsDisagree := ours.clusterID != "" && theirs.clusterID != "" && ours.clusterID != theirs.clusterID
-	if idsDisagree && !isRelated {
+	if ours.disagreesOnCluster(theirs) && !isRelated {
 		return fmt.Errorf("servers %q and %q belong to different clusters (IDs %s and %s), "+
 			"as their directories began with different --cluster or --peers, or with --force-new-cluster: %s",
 			from, own, theirs.clusterID, ours.clusterID, foreignRemedy)
@@ -135,21 +167,13 @@ func (s *Server) checkIdentity(from raft.ID, ours, theirs identity) error {
 			from, theirs.disks[from], ours.disks[from], own)
 	}
 
-	// A wiped server remembers nobody, so it has to believe a stranger. Once it has seen an election, it belongs to
-	// a working cluster, and only a member of that cluster may stop it.
-	if ours.disagreesOn(own, theirs) {
-		isNew := status.Term <= 1
-		if isNew || (isRelated && isMember) {
-			return s.stopForDataLoss(from, "it had another disk before")
-		}
-		isRelated = false
-	}
-	if disksDisagree && !isRelated {
+	if ours.disagreesOn(own, theirs) || (disksDisagree && !isRelated) {
 		return fmt.Errorf("servers %q and %q belong to different clusters, "+
 			"which were set up with the same names on different disks: %s", from, own, foreignRemedy)
 	}
 
 	// An earlier release sends no ID, so it could come from anywhere. Accept it only if we expect it.
+	_, isMember := s.status.Load().Configuration.Find(from)
 	isExpected := isRelated || isMember || ours.clusterID == ""
 	if theirs.clusterID == "" && !isExpected {
 		return fmt.Errorf("server %q sends no cluster ID, and %q does not know it as a member: upgrade it, or %s",

@@ -73,7 +73,9 @@ func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
 					return
 				}
 
-				m.Term, m.Acknowledged = 9, 99
+				if c.term == 0 {
+					m.Term, m.Acknowledged = 9, 99 // nor may a stranger's claim of lost entries stop us
+				}
 				require.ErrorContains(t, s.checkHandshake(c.from, m), c.refusal)
 				require.Equal(t, c.stops, len(s.dataLoss) > 0)
 				require.Equal(t, before, disks.identity("n1"))
@@ -123,6 +125,20 @@ func TestAWipedMajorityStopsBeforeItElectsALeader(t *testing.T) {
 		advanceTime(time.Millisecond)
 		require.False(t, wiped[0].runs() || wiped[1].runs())
 		require.True(t, servers[0].runs())
+	})
+}
+
+func TestAWipedServerDoesNotFoundAClusterOfItsOwn(t *testing.T) {
+	runVirtual(t, 3, func(t *testing.T, v *virtualCluster) {
+		v.adjust = func(cfg *Config) { cfg.Disks = openDisks(t, t.TempDir()) }
+		wiped := v.startAll()[0]
+		require.NoError(t, wiped.stop())
+		advanceTime(5 * time.Second)
+
+		v.names = []raft.ID{wiped.is().ID}
+		wiped = v.start(v.names[0], newVirtualDisk())
+		require.NotNil(t, wiped.put("x"))
+		require.ErrorContains(t, wiped.stop(), "it had another disk before")
 	})
 }
 

@@ -32,6 +32,9 @@ type Disks struct {
 	// ClusterID identifies the cluster that the directory belongs to. It is empty until the server founds or joins
 	// a cluster.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// DataLoss is the error with which the server stopped when it found that it had lost acknowledged entries. It
+	// prevents a restart, because a later leader would not notice the loss.
+	DataLoss string `json:"data_loss,omitempty"`
 }
 
 // disksFile is the file's name within the data directory.
@@ -113,7 +116,7 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	next := Disks{path: d.path, Own: d.Own, Others: map[raft.ID]string{}, ClusterID: d.ClusterID}
+	next := Disks{path: d.path, Own: d.Own, Others: map[raft.ID]string{}, ClusterID: d.ClusterID, DataLoss: d.DataLoss}
 	maps.Copy(next.Others, peer.disks)
 	maps.Copy(next.Others, d.Others)
 	delete(next.Others, own)
@@ -134,6 +137,15 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 	return nil
 }
 
+// recordDataLoss durably sets d.DataLoss.
+func (d *Disks) recordDataLoss(loss error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	d.DataLoss = loss.Error()
+	return d.write()
+}
+
 // deriveClusterID returns the ID of the cluster with the given name and founders, so that the founders agree on it
 // before they have met. It ignores addresses, because each server may reach the others by its own route.
 //
@@ -152,6 +164,11 @@ func (a identity) compareDisks(b identity) (agree, disagree bool) {
 		disagree = disagree || a.disagreesOn(id, b)
 	}
 	return agree, disagree
+}
+
+// disagreesOnCluster reports whether the two identities have different cluster IDs.
+func (a identity) disagreesOnCluster(b identity) bool {
+	return a.clusterID != "" && b.clusterID != "" && a.clusterID != b.clusterID
 }
 
 // disagreesOn reports whether the two identities know different disks of a server.

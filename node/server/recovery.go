@@ -56,7 +56,7 @@ func ForceNewCluster(survivor raft.Server, store storage.Store, disks *Disks) (R
 	// Change the identity first. After a crash between the two writes, the forged entry must not be able to reach
 	// the old cluster. The disk gets a new name too, since a known disk outweighs a different cluster ID.
 	alone := raft.NewConfiguration(survivor)
-	disks.Own, disks.Others = rand.Text(), map[raft.ID]string{}
+	disks.Own, disks.Others, disks.DataLoss = rand.Text(), map[raft.ID]string{}, ""
 	disks.ClusterID = deriveClusterID(disks.Own, alone)
 	if err := disks.write(); err != nil {
 		return Recovery{}, fmt.Errorf("store the directory's identity: %w", err)

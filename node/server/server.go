@@ -124,6 +124,7 @@ func (s *Server) start() error {
 	s.disk = newDiskWriter(s.cfg.Storage, s.metrics)
 	s.trace = newTrace(s.cfg.Trace, s.log)
 	s.updatePeers()
+	s.warnOfOverrides(status.Configuration)
 	s.httpServer = api.NewServer(api.NewHandler(s,
 		api.HandlerOptions{Metrics: s.metrics.handler(), Token: s.cfg.Token}), s.log)
 	return nil
@@ -144,7 +145,7 @@ func (s *Server) load() (replica.Disk, error) {
 	return founding, s.cfg.Storage.Bootstrap(founding)
 }
 
-// loadIdentity checks that the directory is this server's. If the directory has no cluster ID, loadIdentity derives one
+// loadIdentity checks that the directory is this server's, and intact. If it has no cluster ID, loadIdentity derives one
 // from the oldest configuration on the disk. A server that has yet to join gets the ID from its first peer.
 func (s *Server) loadIdentity(oldest raft.Configuration) error {
 	disks, own := s.cfg.Disks, s.cfg.Replica.ID
@@ -153,6 +154,9 @@ func (s *Server) loadIdentity(oldest raft.Configuration) error {
 	}
 	if err := disks.checkOwner(own); err != nil {
 		return err
+	}
+	if disks.DataLoss != "" {
+		return errors.New(disks.DataLoss)
 	}
 
 	if disks.ClusterID != "" || len(oldest.Servers) == 0 {
@@ -166,6 +170,8 @@ func (s *Server) loadIdentity(oldest raft.Configuration) error {
 //
 // Run may be called only once, and closes everything before it returns.
 func (s *Server) Run(ctx context.Context) error {
+	s.awaitWitnesses(ctx)
+
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	var serving sync.WaitGroup
 	serving.Go(func() {

@@ -1,9 +1,11 @@
 package pebble
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -39,6 +41,9 @@ func Open(dir string, opts Options) (*Store, error) {
 		opts.FS = vfs.Default
 	}
 	db, err := pebble.Open(dir, pebbleOptions(watchedFS{FS: opts.FS, report: failure.report}, failure))
+	if errors.Is(err, syscall.EAGAIN) { // the directory's lock is held
+		return nil, fmt.Errorf("open storage in %s: %w; another process is using the directory, so stop it first", dir, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open storage in %s: %w", dir, err)
 	}
