@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -134,6 +135,10 @@ func serve(ctx context.Context, cfg config, stderr io.Writer) error {
 
 // openServer opens the storage and the listeners, and creates the server.
 func openServer(cfg config) (*server.Server, error) {
+	if err := checkWhole(cfg.dataDir); err != nil {
+		return nil, err
+	}
+
 	var err error
 	cfg.server.Storage, err = pebble.Open(cfg.dataDir, pebble.Options{Logger: cfg.server.Log})
 	if err != nil {
@@ -156,6 +161,27 @@ func openServer(cfg config) (*server.Server, error) {
 		cfg.server.Clients = tls.NewListener(cfg.server.Clients, cfg.clientTLS)
 	}
 	return server.New(cfg.server)
+}
+
+// hasFile reports whether a directory has a file whose name matches the pattern.
+func hasFile(dir, pattern string) bool {
+	matches, _ := fs.Glob(os.DirFS(dir), pattern) // only a malformed pattern is an error
+	return len(matches) > 0
+}
+
+// hasDatabase reports whether a directory holds a Pebble database. Opening the storage would create one.
+func hasDatabase(dir string) bool { return hasFile(dir, "MANIFEST-*") }
+
+// checkWhole returns an error if a member's data directory has lost its database, but not its identity.
+func checkWhole(dir string) error {
+	if hasDatabase(dir) || !hasFile(dir, "disks.json") {
+		return nil
+	}
+	disks, err := server.OpenDisks(dir)
+	if err != nil {
+		return err
+	}
+	return disks.CheckUnused()
 }
 
 // newJoiner returns a joiner for the cluster that --join names.

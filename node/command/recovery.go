@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 
 	"senkei/node/raft"
 	"senkei/node/server"
@@ -40,8 +38,7 @@ func forceNewCluster(f *flags, stdout io.Writer) error {
 		return usageError{err}
 	}
 
-	// Opening a mistyped path would create a database there.
-	if manifests, _ := fs.Glob(os.DirFS(f.dataDir), "MANIFEST-*"); len(manifests) == 0 {
+	if !hasDatabase(f.dataDir) {
 		return fmt.Errorf("found no data of a node in %s: give the --data of a surviving node", f.dataDir)
 	}
 	store, err := pebble.Open(f.dataDir, pebble.Options{})

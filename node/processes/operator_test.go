@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -27,6 +28,7 @@ var mistakes = []struct {
 	make func(o *operator, victim *node)
 }{
 	{"wipes the directory", (*operator).wipeDirectory},
+	{"deletes the database only", (*operator).deleteDatabase},
 	{"restores an old copy", (*operator).restoreOldCopy},
 	{"mounts a peer's directory", (*operator).mountPeersDirectory},
 	{"mounts another cluster's directory", (*operator).mountForeignDirectory},
@@ -167,6 +169,14 @@ func (o *operator) foreignDirectory(id raft.ID) string {
 
 func (o *operator) wipeDirectory(victim *node) {
 	o.requireRefusal(o.standIn(victim), "it had another disk before", o.others(victim))
+	o.repair(victim)
+}
+
+func (o *operator) deleteDatabase(victim *node) {
+	n := o.standIn(victim)
+	require.NoError(o.t, os.Mkdir(n.data, 0o755))
+	require.NoError(o.t, os.Link(filepath.Join(victim.data, "disks.json"), filepath.Join(n.data, "disks.json")))
+	o.requireRefusal(n, "has lost its log", o.others(victim))
 	o.repair(victim)
 }
 

@@ -127,16 +127,16 @@ func (s *Server) wasWiped(from raft.ID, m transport.Memory, ours, theirs identit
 	// A server that has seen an election belongs to a working cluster. Only a member of that cluster may stop it.
 	status := s.status.Load()
 	if !isNew(status) {
-		isRelated, _ := ours.compareDisks(theirs)
 		_, isMember := status.Configuration.Find(from)
-		return isRelated && isMember
+		return isMember && ours.agreesOn(from, theirs)
 	}
 
-	// A wiped server remembers nobody, so it has to believe a stranger. It may also have derived a wrong cluster ID,
-	// for example from an edited --peers. It then waits for the word of a leader, which no single leftover of an old
-	// cluster can be. A sole founder cannot wait, because it would elect itself.
+	// A wiped server remembers nobody, so it has to believe a stranger. It waits for the word of a leader if it can,
+	// because one leftover server of an old cluster does not lead. A founder cannot wait if it might elect itself first:
+	// alone, or with other wiped founders of the peer's cluster.
 	peerLeads := m.Term > 0
-	return !ours.disagreesOnCluster(theirs) || peerLeads || isSoleFounder(status)
+	isFellowFounder := status.Configuration.Voters() > 0 && !ours.disagreesOnCluster(theirs)
+	return peerLeads || isFellowFounder || isSoleFounder(status)
 }
 
 // checkIdentity returns an error unless the peer belongs to our cluster, and knows both servers by the same disks as
@@ -151,10 +151,13 @@ func (s *Server) checkIdentity(from raft.ID, m transport.Memory, ours, theirs id
 		return fmt.Errorf("server %q is new, and the cluster of %q has not added it", own, from)
 	}
 
-	// If both record the same disk for any server, they belong to one cluster. That outweighs the IDs, which may
-	// differ during an upgrade (see deriveClusterID).
-	isRelated, disksDisagree := ours.compareDisks(theirs)
-	if ours.disagreesOnCluster(theirs) && !isRelated {
+	// Servers that know each other's disks have been admitted before. That outweighs the IDs, which may differ during
+	// an upgrade (see deriveClusterID).
+	if ours.agreesOn(from, theirs) && ours.agreesOn(own, theirs) {
+		return nil
+	}
+
+	if ours.disagreesOnCluster(theirs) {
 		return fmt.Errorf("servers %q and %q belong to different clusters (IDs %s and %s), "+
 			"as their directories began with different --cluster or --peers, or with --force-new-cluster: %s",
 			from, own, theirs.clusterID, ours.clusterID, foreignRemedy)
@@ -167,16 +170,29 @@ func (s *Server) checkIdentity(from raft.ID, m transport.Memory, ours, theirs id
 			from, theirs.disks[from], ours.disks[from], own)
 	}
 
-	if ours.disagreesOn(own, theirs) || (disksDisagree && !isRelated) {
+	anyAgree, anyDisagree := ours.compareDisks(theirs)
+	if anyDisagree {
 		return fmt.Errorf("servers %q and %q belong to different clusters, "+
 			"which were set up with the same names on different disks: %s", from, own, foreignRemedy)
 	}
 
-	// An earlier release sends no ID, so it could come from anywhere. Accept it only if we expect it.
-	_, isMember := s.status.Load().Configuration.Find(from)
-	isExpected := isRelated || isMember || ours.clusterID == ""
-	if theirs.clusterID == "" && !isExpected {
-		return fmt.Errorf("server %q sends no cluster ID, and %q does not know it as a member: upgrade it, or %s",
+	if ours.knowsAsAnother(from, theirs) || theirs.knowsAsAnother(own, ours) {
+		return fmt.Errorf("one of the servers %q and %q has a directory that belongs to another server, or a copy of it: "+
+			"start each server with its own --id and --data", from, own)
+	}
+
+	// The rest concerns upgrades. A server that has joined a cluster of an earlier release has no ID yet.
+	if !isBlank && ours.clusterID == "" && theirs.clusterID != "" && !anyAgree {
+		return fmt.Errorf("servers %q and %q have no peer in common: %s", from, own, foreignRemedy)
+	}
+
+	// A peer of an earlier release sends no ID, so it could come from anywhere. Accept it only if we expect it.
+	status := s.status.Load()
+	_, isMember := status.Configuration.Find(from)
+	missedFounding := status.ConfigurationIndex == 1 && !isNew(status)
+	isExpected := ours.agreesOn(from, theirs) || (isMember && !missedFounding)
+	if theirs.clusterID == "" && ours.clusterID != "" && !isExpected {
+		return fmt.Errorf("server %q sends no cluster ID, and %q has never met it: upgrade it, or %s",
 			from, own, foreignRemedy)
 	}
 	return nil

@@ -37,13 +37,17 @@ func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
 	}{
 		"a late founder":                   {from: "n3", clusterID: "ours", disks: "n3=C"},
 		"a server that joined meanwhile":   {from: "n4", clusterID: "ours", disks: "n1=A n4=D"},
-		"a member that derived another ID": {from: "n3", clusterID: "theirs", disks: "n2=B n3=C"},
-		"a member of an earlier release":   {from: "n3", disks: "n3=C"},
+		"a member that derived another ID": {from: "n2", clusterID: "theirs", disks: "n1=A n2=B"},
+		"a member of an earlier release":   {from: "n2", disks: "n2=B"},
+		"a founder of an earlier release":  {from: "n3", disks: "n3=C", term: 1},
 
-		"a stranger of an earlier release": {from: "n4", disks: "n4=D", refusal: "sends no cluster ID"},
-		"other founders":                   {from: "n3", clusterID: "theirs", disks: "n3=C", refusal: "different clusters"},
-		"the same founders on other disks": {from: "n3", clusterID: "ours", disks: "n2=Y n3=Z", refusal: "different clusters"},
-		"a wiped member":                   {from: "n2", clusterID: "ours", disks: "n2=Y", refusal: "another disk"},
+		"a stranger of an earlier release":   {from: "n4", disks: "n4=D", refusal: "sends no cluster ID"},
+		"an earlier release that comes late": {from: "n3", disks: "n1=A n3=C", refusal: "sends no cluster ID"},
+		"a stranger that has seen our disk":  {from: "n3", clusterID: "theirs", disks: "n1=A n3=C", refusal: "different clusters"},
+		"a copy of a member's directory":     {from: "n4", clusterID: "ours", disks: "n1=A n4=B", refusal: "belongs to another server"},
+		"other founders":                     {from: "n3", clusterID: "theirs", disks: "n3=C", refusal: "different clusters"},
+		"the same founders on other disks":   {from: "n3", clusterID: "ours", disks: "n2=Y n3=Z", refusal: "different clusters"},
+		"a wiped member":                     {from: "n2", clusterID: "ours", disks: "n2=Y", refusal: "another disk"},
 
 		"an accuser with a wrong disk":     {from: "n2", clusterID: "ours", disks: "n1=X n2=Y", term: 1, refusal: "another disk"},
 		"an accuser that we never met":     {from: "n3", clusterID: "ours", disks: "n1=X n3=Z", refusal: "different clusters"},
@@ -59,7 +63,7 @@ func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
 				s := withDisks(v)
 				disks := s.cfg.Disks
 				disks.ClusterID, disks.Own, disks.Others["n2"] = "ours", "A", "B"
-				s.status.Store(&replica.Status{Term: cmp.Or(c.term, 5), Configuration: voters("n1", "n2", "n3")})
+				s.status.Store(&replica.Status{Term: cmp.Or(c.term, 5), ConfigurationIndex: 1, Configuration: voters("n1", "n2", "n3")})
 				before := disks.identity("n1")
 
 				theirs := identityOf(c.clusterID, c.disks)
@@ -92,6 +96,8 @@ func TestABlankServerBelongsToTheFirstClusterThatAddsIt(t *testing.T) {
 
 		former := transport.Memory{ClusterID: "a", Own: "S", Yours: "old", Unlisted: true}
 		require.ErrorContains(t, s.checkHandshake("s1", former), "has not added it")
+		former.Unlisted = false // as a leftover server without a leader would say
+		require.ErrorContains(t, s.checkHandshake("s1", former), "different clusters")
 		require.NoError(t, s.checkHandshake("p1", transport.Memory{ClusterID: "b", Own: "P", Disks: `{"p2":"Q"}`}))
 		require.ErrorContains(t, s.checkHandshake("s1", former), "different clusters")
 		require.ErrorContains(t, s.checkHandshake("p2", transport.Memory{ClusterID: "b", Own: "wiped"}), "another disk")
@@ -102,6 +108,7 @@ func TestABlankServerBelongsToTheFirstClusterThatAddsIt(t *testing.T) {
 func TestAServerRefusesTheDirectoryOfItsPeer(t *testing.T) {
 	runVirtual(t, 2, func(t *testing.T, v *virtualCluster) {
 		cfg := v.config("n2", memory.New())
+		require.NoError(t, cfg.Storage.Bootstrap(replica.Founding(cfg.Bootstrap)))
 		cfg.Disks = openDisks(t, t.TempDir())
 		cfg.Disks.Others["n2"] = "B"
 		_, err := New(cfg)

@@ -110,6 +110,17 @@ func (d *Disks) checkOwner(own raft.ID) error {
 		"start each server with its own --id and --data", filepath.Dir(d.path), own)
 }
 
+// CheckUnused returns an error if the directory has been part of a cluster. Call it if the storage is missing: peers
+// that recognize the disk's name would trust a server that has forgotten its log.
+func (d *Disks) CheckUnused() error {
+	if d.ClusterID == "" && len(d.Others) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the directory %s has its %s, but has lost its log: bring the missing files back, "+
+		"or remove the server from the cluster and add a new one with an empty directory",
+		filepath.Dir(d.path), disksFile)
+}
+
 // adopt durably adds the identity of a server of the same cluster to our own. A disk's name, once known, is never
 // replaced. If adopt fails, it has changed nothing, so that the next handshake tries again.
 func (d *Disks) adopt(own raft.ID, peer identity) error {
@@ -159,8 +170,8 @@ func deriveClusterID(name string, founders raft.Configuration) string {
 // compareDisks looks at the servers that both identities know. It reports whether the identities agree on the disk of
 // any of them, and whether they disagree on any.
 func (a identity) compareDisks(b identity) (agree, disagree bool) {
-	for id, disk := range a.disks {
-		agree = agree || disk == b.disks[id]
+	for id := range a.disks {
+		agree = agree || a.agreesOn(id, b)
 		disagree = disagree || a.disagreesOn(id, b)
 	}
 	return agree, disagree
@@ -169,6 +180,16 @@ func (a identity) compareDisks(b identity) (agree, disagree bool) {
 // disagreesOnCluster reports whether the two identities have different cluster IDs.
 func (a identity) disagreesOnCluster(b identity) bool {
 	return a.clusterID != "" && b.clusterID != "" && a.clusterID != b.clusterID
+}
+
+// knowsAsAnother reports whether a knows the disk that b names for a server, but as that of another server.
+func (a identity) knowsAsAnother(id raft.ID, b identity) bool {
+	return !a.agreesOn(id, b) && slices.Contains(slices.Collect(maps.Values(a.disks)), b.disks[id])
+}
+
+// agreesOn reports whether the two identities know the same disk of a server.
+func (a identity) agreesOn(id raft.ID, b identity) bool {
+	return a.disks[id] != "" && a.disks[id] == b.disks[id]
 }
 
 // disagreesOn reports whether the two identities know different disks of a server.

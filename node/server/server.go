@@ -141,6 +141,12 @@ func (s *Server) load() (replica.Disk, error) {
 		return found, fmt.Errorf("server %q is not among those that the cluster begins with: %s", s.cfg.Replica.ID,
 			s.cfg.Bootstrap)
 	}
+	if s.cfg.Disks != nil {
+		if err := s.cfg.Disks.CheckUnused(); err != nil {
+			return found, err
+		}
+	}
+
 	founding := replica.Founding(s.cfg.Bootstrap)
 	return founding, s.cfg.Storage.Bootstrap(founding)
 }
