@@ -2,7 +2,10 @@ package kv
 
 import (
 	"cmp"
+	"iter"
 	"strconv"
+
+	"senkei/node/limits"
 )
 
 // This file estimates the cost of a request without executing it, so that a server can delay or refuse the request.
@@ -42,28 +45,129 @@ func (s *Store) CountChanges(w Watch, limit int) int {
 	return n
 }
 
+// discardDivisor is roughly how much cheaper it is to discard a value, which is only hashed, than to write it to disk.
+const discardDivisor = 8
+
+// TouchedBytes estimates how many bytes of large stored values the command would rewrite, return or discard. It counts
+// both branches of a transaction. incoming holds the bytes that writes ahead in the log may add to each key.
+//
+// It reads a transaction's ranges, so bound them with [Store.CountRanges] first.
+func (s *Store) TouchedBytes(c *Command, incoming map[string]int) int {
+	if c.Op == CompareAndSet || c.Op == Transact {
+		if result, answered := s.sessions.cachedResult(c.Client, c.Seq); answered {
+			return result.bytes()
+		}
+	}
+	if s.largeValues == 0 && len(incoming) == 0 {
+		return 0
+	}
+	if c.Txn == nil {
+		return s.touchedValueBytes(c.Op, c.Key, incoming)
+	}
+
+	read, written := 0, 0
+	byKey := map[string]int{} // a key counts once, with its most expensive write
+	for _, ops := range [...][]TxnOp{c.Txn.Then, c.Txn.Else} {
+		for _, op := range ops {
+			if op.Query != nil {
+				read += s.touchedQueryBytes(*op.Query, incoming)
+				continue
+			}
+			if extra := s.touchedValueBytes(op.Op, op.Key, incoming) - byKey[op.Key]; extra > 0 {
+				byKey[op.Key] += extra
+				written += extra
+			}
+		}
+	}
+	return written + min(read, s.bounds.ResultBytes)
+}
+
+func (s *Store) touchedValueBytes(op Op, key string, incoming map[string]int) int {
+	held, _ := s.items.Get(key)
+	size := s.largeBytes(len(held.Value) + incoming[key])
+	if op == Put || op == Delete {
+		return size / discardDivisor
+	}
+	return size
+}
+
+func (s *Store) touchedQueryBytes(q Query, incoming map[string]int) int {
+	if !q.Range {
+		return s.largeBytes(len(s.Read(q).Value) + incoming[q.Key])
+	}
+
+	size := 0
+	for _, record := range s.Read(q).Items {
+		size += s.largeBytes(len(record.Item.Value) + incoming[record.Key])
+	}
+	return size
+}
+
+// largeBytes returns how many bytes a value of the given size counts for in [Store.TouchedBytes].
+func (s *Store) largeBytes(size int) int {
+	if size <= limits.SmallValueBytesMax {
+		return 0
+	}
+	return min(size, s.bounds.ValueBytes)
+}
+
+// Values yields the non-empty values that the command may store or append, each with its key.
+func (c *Command) Values() iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		if c.Txn == nil {
+			if c.Value != "" {
+				yield(c.Key, c.Value)
+			}
+			return
+		}
+		for _, ops := range [...][]TxnOp{c.Txn.Then, c.Txn.Else} {
+			for _, op := range ops {
+				if op.Value != "" && !yield(op.Key, op.Value) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Bytes returns the size of the store's items: their keys and values, and 64 bytes for each.
 func (s *Store) Bytes() int64 { return s.itemsBytes }
 
 // Growth estimates how much the command would add to [Store.Bytes]. It assumes that a compare-and-set succeeds and
 // that a transaction takes its larger branch, and gives no credit for the keys that shrink.
-func (s *Store) Growth(c *Command) int64 {
+func (s *Store) Growth(c *Command) int64 { return s.sumGrowth(c, s.writeGrowth) }
+
+// GrowthMax is like [Store.Growth], but still holds if the command's keys are deleted before it is applied.
+func (s *Store) GrowthMax(c *Command) int64 { return s.sumGrowth(c, writeGrowthMax) }
+
+func (s *Store) sumGrowth(c *Command, growth func(write) int64) int64 {
 	if _, answered := s.sessions.cachedResult(c.Client, c.Seq); answered {
 		return 0
 	}
 	if c.Txn == nil {
-		return s.writeGrowth(c.write())
+		return growth(c.write())
 	}
 
 	var larger int64
 	for _, ops := range [...][]TxnOp{c.Txn.Then, c.Txn.Else} {
 		var sum int64
 		for _, op := range ops {
-			sum += s.writeGrowth(op.write())
+			sum += growth(op.write())
 		}
 		larger = max(larger, sum)
 	}
 	return larger
+}
+
+func writeGrowthMax(w write) int64 {
+	switch w.op {
+	case Put, CompareAndSet, Append:
+		return int64(ItemRecord{Key: w.key}.size() + len(w.value))
+	case Increment:
+		return int64(ItemRecord{Key: w.key}.size() + len("-9223372036854775808"))
+	default:
+		return 0
+	}
 }
 
 func (s *Store) writeGrowth(w write) int64 {

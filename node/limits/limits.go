@@ -94,9 +94,14 @@ const (
 	ScanItemsMax   = 8 * RangeItemsMax
 	QueuedScansMax = 512
 	// TxnScanItemsMax and QueuedTxnScansMax are the same for transactions. They are lower because every server
-	// executes a transaction, and writes its result to disk.
+	// executes a transaction, and writes its result to disk. Other writes have a separate budget of the same size, for
+	// which QueuedScansMax of them can wait.
 	TxnScanItemsMax   = RangeItemsMax
 	QueuedTxnScansMax = 64
+	// ScanItemBytes is how many bytes of stored values a command must touch to cost as much as one item. Values of up
+	// to SmallValueBytesMax are free.
+	ScanItemBytes      = 256
+	SmallValueBytesMax = 1 << 10
 	// ExpiriesMax bounds the ends of leases that a leader has proposed but not yet applied.
 	ExpiriesMax = 1024
 	// InheritedLeasesMax bounds the existing leases that a new leader starts to time in one tick.

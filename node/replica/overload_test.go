@@ -174,3 +174,69 @@ func TestAFollowerAppliesWritesBeyondItsOwnQuota(t *testing.T) {
 	c.run(200 * time.Millisecond)
 	require.Equal(t, c.replicas[leader].Status().StateHash, c.replicas[follower].Status().StateHash)
 }
+
+func TestSmallWritesToLargeValuesTakeTurns(t *testing.T) {
+	const burst = 30
+	large := kv.Item{Value: strings.Repeat("v", 1_000_000), Lease: 60_000}
+	for name, write := range map[string]Request{
+		"append":        {Command: kv.Command{Op: kv.Append, Key: "k0", Value: "v"}},
+		"failing cas":   {Command: kv.Command{Op: kv.CompareAndSet, Key: "k0"}},
+		"renew":         {Command: kv.Command{Op: kv.Renew, Key: "k0", Revision: 1}},
+		"delete":        {Command: kv.Command{Op: kv.Delete, Key: "k0"}},
+		"overwrite":     put("k0", "v"),
+		"append in txn": txnOf(kv.TxnOp{Op: kv.Append, Key: "k0", Value: "v"}),
+		"get in txn":    txnOf(kv.TxnOp{Query: &kv.Query{Key: "k0"}}),
+		"range in txn":  txnOf(kv.TxnOp{Query: new(kv.Prefix("k"))}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, leader := newClusterWithKeys(t, Config{}, 1, large)
+			r := c.replicas[leader]
+			before := r.Status().LastIndex
+			var ids []uint64
+			for range burst {
+				ids = append(ids, c.request(leader, write))
+			}
+			paced := r.Status().LastIndex
+			require.Less(t, paced, before+burst)
+
+			c.request(leader, put("small", "v"))
+			require.Equal(t, paced+1, r.Status().LastIndex)
+
+			c.run(time.Second)
+			for _, id := range ids {
+				c.ok(id)
+			}
+		})
+	}
+}
+
+func TestAppendsTakeTurnsBehindALargePutInTheLog(t *testing.T) {
+	c := newCluster(t, 3)
+	leader := c.leader()
+	r := c.replicas[leader]
+	before := r.Status().LastIndex
+
+	c.request(leader, put("k", strings.Repeat("v", 1_000_000)))
+	for range 10 {
+		c.request(leader, Request{Command: kv.Command{Op: kv.Append, Key: "k", Value: "v"}})
+	}
+	require.Less(t, r.Status().LastIndex, before+10)
+}
+
+func TestQuotaKeepsRoomForAPutBehindADelete(t *testing.T) {
+	value := strings.Repeat("v", 600)
+	c := newClusterWith(t, 1, Config{QuotaBytes: 1000})
+	leader := c.leader()
+	require.Nil(t, c.outcomeOf(leader, put("a", value)))
+
+	c.stalled[leader] = nil
+	deleted := c.request(leader, Request{Command: kv.Command{Op: kv.Delete, Key: "a"}})
+	c.request(leader, put("a", value))
+	held := c.stalled[leader]
+	delete(c.stalled, leader)
+	c.persist(leader, held[0])
+	c.ok(deleted)
+
+	c.stalled[leader] = nil
+	require.Equal(t, &Error{Code: QuotaExceeded, Definite: true}, c.outcomeOf(leader, put("b", value)))
+}

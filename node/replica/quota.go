@@ -16,7 +16,8 @@ func (r *Replica) admitGrowth(req *request) bool {
 		return false
 	}
 
-	req.growth = growth
-	r.open.growth += growth
+	// A delete that is ahead in the log may free the value that this write replaces. No other write may take that room.
+	req.growth = r.store.GrowthMax(&req.command)
+	r.open.growth += req.growth
 	return true
 }
