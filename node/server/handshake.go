@@ -151,13 +151,15 @@ func (s *Server) checkIdentity(from raft.ID, m transport.Memory, ours, theirs id
 		return fmt.Errorf("server %q is new, and the cluster of %q has not added it", own, from)
 	}
 
-	// Servers that know each other's disks have been admitted before. That outweighs the IDs, which may differ during
-	// an upgrade (see deriveClusterID).
+	// Servers that know each other's disks have been admitted before.
 	if ours.agreesOn(from, theirs) && ours.agreesOn(own, theirs) {
 		return nil
 	}
 
-	if ours.disagreesOnCluster(theirs) {
+	// A disk that both know outweighs an ID that an upgrade had to guess.
+	anyAgree, anyDisagree := ours.compareDisks(theirs)
+	guessWasWrong := anyAgree && (ours.hasGuessedID() || theirs.hasGuessedID())
+	if ours.disagreesOnCluster(theirs) && !guessWasWrong {
 		return fmt.Errorf("servers %q and %q belong to different clusters (IDs %s and %s), "+
 			"as their directories began with different --cluster or --peers, or with --force-new-cluster: %s",
 			from, own, theirs.clusterID, ours.clusterID, foreignRemedy)
@@ -170,7 +172,6 @@ func (s *Server) checkIdentity(from raft.ID, m transport.Memory, ours, theirs id
 			from, theirs.disks[from], ours.disks[from], own)
 	}
 
-	anyAgree, anyDisagree := ours.compareDisks(theirs)
 	if anyDisagree {
 		return fmt.Errorf("servers %q and %q belong to different clusters, "+
 			"which were set up with the same names on different disks: %s", from, own, foreignRemedy)

@@ -35,16 +35,18 @@ func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
 		refusal          string
 		stops            bool
 	}{
-		"a late founder":                   {from: "n3", clusterID: "ours", disks: "n3=C"},
-		"a server that joined meanwhile":   {from: "n4", clusterID: "ours", disks: "n1=A n4=D"},
-		"a member that derived another ID": {from: "n2", clusterID: "theirs", disks: "n1=A n2=B"},
-		"a member of an earlier release":   {from: "n2", disks: "n2=B"},
-		"a founder of an earlier release":  {from: "n3", disks: "n3=C", term: 1},
+		"a late founder":                       {from: "n3", clusterID: "ours", disks: "n3=C"},
+		"a server that joined meanwhile":       {from: "n4", clusterID: "ours", disks: "n1=A n4=D"},
+		"a member that derived another ID":     {from: "n2", clusterID: "theirs", disks: "n1=A n2=B"},
+		"an upgraded member that we never met": {from: "n4", clusterID: "upgraded-x", disks: "n2=B n4=D"},
+		"a member of an earlier release":       {from: "n2", disks: "n2=B"},
+		"a founder of an earlier release":      {from: "n3", disks: "n3=C", term: 1},
 
 		"a stranger of an earlier release":   {from: "n4", disks: "n4=D", refusal: "sends no cluster ID"},
 		"an earlier release that comes late": {from: "n3", disks: "n1=A n3=C", refusal: "sends no cluster ID"},
 		"a stranger that has seen our disk":  {from: "n3", clusterID: "theirs", disks: "n1=A n3=C", refusal: "different clusters"},
 		"a copy of a member's directory":     {from: "n4", clusterID: "ours", disks: "n1=A n4=B", refusal: "belongs to another server"},
+		"an upgraded stranger":               {from: "n4", clusterID: "upgraded-x", disks: "n4=D", refusal: "different clusters"},
 		"other founders":                     {from: "n3", clusterID: "theirs", disks: "n3=C", refusal: "different clusters"},
 		"the same founders on other disks":   {from: "n3", clusterID: "ours", disks: "n2=Y n3=Z", refusal: "different clusters"},
 		"a wiped member":                     {from: "n2", clusterID: "ours", disks: "n2=Y", refusal: "another disk"},

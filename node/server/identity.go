@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 
 	"senkei/node/limits"
@@ -132,7 +133,7 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 	maps.Copy(next.Others, d.Others)
 	delete(next.Others, own)
 
-	// The directories of an upgraded cluster may have derived different IDs (see deriveClusterID). They agree on
+	// The directories of an upgraded cluster may have derived different IDs (see guessedIDPrefix). They agree on
 	// the smallest.
 	if peer.clusterID != "" && (d.ClusterID == "" || peer.clusterID < d.ClusterID) {
 		next.ClusterID = peer.clusterID
@@ -159,13 +160,17 @@ func (d *Disks) recordDataLoss(loss error) error {
 
 // deriveClusterID returns the ID of the cluster with the given name and founders, so that the founders agree on it
 // before they have met. It ignores addresses, because each server may reach the others by its own route.
-//
-// A directory of an earlier release has no ID, and may have compacted the founders away. It uses the oldest
-// configuration that it still has.
 func deriveClusterID(name string, founders raft.Configuration) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s", name, founders))
 	return fmt.Sprintf("%x", sum[:8])
 }
+
+// guessedIDPrefix marks the cluster ID of a directory that an earlier release wrote, and that has compacted its founders
+// away. Such an ID is derived from the oldest configuration that is left, so it may differ between members. It sorts
+// after every other ID.
+const guessedIDPrefix = "upgraded-"
+
+func (a identity) hasGuessedID() bool { return strings.HasPrefix(a.clusterID, guessedIDPrefix) }
 
 // compareDisks looks at the servers that both identities know. It reports whether the identities agree on the disk of
 // any of them, and whether they disagree on any.

@@ -100,7 +100,7 @@ func (s *Server) start() error {
 	if err != nil {
 		return err
 	}
-	if err := s.loadIdentity(found.Base.Configuration); err != nil {
+	if err := s.loadIdentity(found.Base); err != nil {
 		return err
 	}
 	s.replica, err = replica.New(s.cfg.Replica, found, s.now())
@@ -153,7 +153,7 @@ func (s *Server) load() (replica.Disk, error) {
 
 // loadIdentity checks that the directory is this server's, and intact. If it has no cluster ID, loadIdentity derives one
 // from the oldest configuration on the disk. A server that has yet to join gets the ID from its first peer.
-func (s *Server) loadIdentity(oldest raft.Configuration) error {
+func (s *Server) loadIdentity(base raft.SnapshotMeta) error {
 	disks, own := s.cfg.Disks, s.cfg.Replica.ID
 	if disks == nil {
 		return nil
@@ -165,10 +165,14 @@ func (s *Server) loadIdentity(oldest raft.Configuration) error {
 		return errors.New(disks.DataLoss)
 	}
 
-	if disks.ClusterID != "" || len(oldest.Servers) == 0 {
+	if disks.ClusterID != "" || len(base.Configuration.Servers) == 0 {
 		return nil
 	}
-	return disks.adopt(own, identity{clusterID: deriveClusterID(s.cfg.Cluster, oldest)})
+	id := deriveClusterID(s.cfg.Cluster, base.Configuration)
+	if base.ConfigurationIndex > 1 {
+		id = guessedIDPrefix + id
+	}
+	return disks.adopt(own, identity{clusterID: id})
 }
 
 // Run serves clients and peers until ctx ends, and then stops cleanly and returns nil. It returns early with
