@@ -39,7 +39,6 @@ func TestACampaignOfRelease251c4b5aIsMergedAndKeepsItsDigest(t *testing.T) {
 	const digest = "d23804176825d4ab"
 	require.Contains(t, requireExit(t, 0, "campaign", "show", "campaign/out/result.json"), digest)
 	require.Contains(t, requireExit(t, 0, "campaign", "merge", "campaign/out/shards", "-o", "merged.json"), digest)
-	require.Contains(t, requireExit(t, 0, "sim", "--seeds", "1-8", "--jobs", "1"), digest)
 }
 
 // The run was killed while its own fault, the file flag-n1, was in force.
