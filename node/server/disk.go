@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"senkei/node/kv"
 	"senkei/node/limits"
 	"senkei/node/replica"
 	"senkei/node/storage"
@@ -13,6 +14,9 @@ import (
 // diskWriter carries out writes in the background, in the order in which they were queued. While one write is in
 // progress, the server's loop keeps handling messages and queues further writes. The queued writes then become durable
 // together (group commit).
+//
+// Apply effects are deferred, because the state on disk is read only after a restart, when the log can replay the rest.
+// A session or a key that changes many times meanwhile is then written once.
 type diskWriter struct {
 	storage storage.Store
 	writer  storage.Writer // storage, wrapped for metrics
@@ -22,12 +26,17 @@ type diskWriter struct {
 	durable chan uint64
 	failed  chan error
 
-	mu     sync.Mutex
-	queue  []replica.Effect // Persist, Stage, Compact and Apply
-	ready  chan struct{}    // wakes run() when effects have been queued
-	closed chan struct{}    // closed to tell run() to return
-	ended  chan struct{}    // closed when run() has returned
+	mu            sync.Mutex
+	deferred      []replica.Effect // the Apply effects that are not yet in queue
+	deferredBytes int              // the size of their keys and values
+	queue         []replica.Effect // Persist, Stage, Compact and Apply
+	ready         chan struct{}    // wakes run() when effects have been queued
+	closed        chan struct{}    // closed to tell run() to return
+	ended         chan struct{}    // closed when run() has returned
 }
+
+// applyInterval is how often the deferred Apply effects are written, at the least.
+const applyInterval = 100 * time.Millisecond
 
 func newDiskWriter(s storage.Store, m *metrics) *diskWriter {
 	return &diskWriter{
@@ -40,17 +49,55 @@ func newDiskWriter(s storage.Store, m *metrics) *diskWriter {
 // write queues effects for the background writer, and returns without waiting for the disk.
 func (d *diskWriter) write(effects ...replica.Effect) {
 	d.mu.Lock()
-	d.queue = append(d.queue, effects...)
-	d.mu.Unlock()
-	select {
-	case d.ready <- struct{}{}:
-	default:
+	defer d.mu.Unlock()
+	for _, e := range effects {
+		if apply, is := e.(replica.Apply); is {
+			d.deferred = append(d.deferred, e)
+			d.deferredBytes += changeBytes(apply.Change)
+			continue
+		}
+
+		// Log entries may overtake changes of the state. A compaction or a snapshot may not.
+		if p, is := e.(replica.Persist); !is || p.Install != nil {
+			d.queueDeferred()
+		}
+		d.queue = append(d.queue, e)
+	}
+	if d.deferredBytes > limits.GroupBytesMax {
+		d.queueDeferred()
+	}
+
+	if len(d.queue) > 0 {
+		select {
+		case d.ready <- struct{}{}:
+		default:
+		}
 	}
 }
 
-func (d *diskWriter) take() []replica.Effect {
+// changeBytes returns the size of the keys and values that a change stores.
+func changeBytes(c kv.Change) int {
+	bytes := 0
+	for key, item := range c.Items {
+		if item != nil {
+			bytes += len(key) + len(item.Value)
+		}
+	}
+	return bytes
+}
+
+// queueDeferred moves the deferred effects to the queue. The caller must hold d.mu.
+func (d *diskWriter) queueDeferred() {
+	d.queue = append(d.queue, d.deferred...)
+	d.deferred, d.deferredBytes = nil, 0
+}
+
+func (d *diskWriter) take(withDeferred bool) []replica.Effect {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if withDeferred {
+		d.queueDeferred()
+	}
 	queue := d.queue
 	d.queue = nil
 	return queue
@@ -59,13 +106,18 @@ func (d *diskWriter) take() []replica.Effect {
 // run writes until the disk fails or close is called. On close, it first writes the remaining queue.
 func (d *diskWriter) run() {
 	defer close(d.ended)
+	ticker := time.NewTicker(applyInterval)
+	defer ticker.Stop()
 	for closing := false; !closing; {
+		ticked := false
 		select {
+		case <-ticker.C:
+			ticked = true
 		case <-d.ready:
 		case <-d.closed:
 			closing = true
 		}
-		if err := storage.WriteAll(d.writer, d.take(), limits.GroupBytesMax, d.announce); err != nil {
+		if err := storage.WriteAll(d.writer, d.take(ticked || closing), limits.GroupBytesMax, d.announce); err != nil {
 			d.failed <- err
 			return
 		}

@@ -139,3 +139,19 @@ func TestHungDiskDoesNotBlockShutdown(t *testing.T) {
 		require.False(t, s.closed, "the storage is not closed under a write")
 	})
 }
+
+func TestChangesOfTheStateAreDeferredButPrecedeACompaction(t *testing.T) {
+	s := &slowStore{}
+	runWithDiskWriter(t, s, func(t *testing.T, d *diskWriter) {
+		d.write(persist(1), replica.Apply{Change: kv.Change{Applied: 1}}, persist(2))
+		synctest.Wait()
+		require.Zero(t, s.applied)
+
+		d.write(replica.Compact{}, replica.Apply{Change: kv.Change{Applied: 2}})
+		synctest.Wait()
+		require.Equal(t, uint64(1), s.applied)
+
+		require.NoError(t, d.close())
+		require.Equal(t, uint64(2), s.applied)
+	})
+}

@@ -188,7 +188,7 @@ func TestExecuteOrdersWritesAndRepliesOnce(t *testing.T) {
 		s.execute(slices.Insert(slices.Clone(writes[:4]), 2, replica.Effect(replica.Reply{ID: 1, Leader: "n2"})))
 		s.execute(nil)
 		s.execute(writes[4:])
-		require.Equal(t, writes, s.disk.take())
+		require.Equal(t, writes, s.disk.take(true))
 		require.Len(t, answer, 1)
 		require.Equal(t, replica.Reply{ID: 1, Leader: "n2"}, <-answer)
 		require.PanicsWithValue(t, "server: a second reply to request 1", func() { s.execute([]replica.Effect{replica.Reply{ID: 1}}) })
