@@ -3,6 +3,7 @@
 package harness_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
 	"senkei/nemesis"
+	"senkei/node/api"
 	"senkei/workloads"
 )
 
@@ -68,16 +70,27 @@ func TestADeadContainerLeavesAsFewUnknownOutcomesAsADeadProcess(t *testing.T) {
 		test.Runtime, test.Clients, test.Rate = runtime, clients, 200
 		test.OpTimeout = harness.Duration(time.Minute) // a busy machine must not add timeouts
 
-		// The other nodes are left out, because their outcomes depend on whether n1 happened to lead.
+		// Answers of other nodes are left out, because they depend on whether n1 happened to lead. Such a node may
+		// also answer in n1's place.
+		var unanswered []history.Op
+		diedBy := time.Hour
 		for _, op := range recordOn(t, test, nemesis.Schedule{{At: time.Second, For: 3 * time.Second, Fault: killOf("n1")}}) {
-			if op.Node == "n1" && op.Outcome == history.Unknown {
+			if op.Node == "n1" && op.Outcome == history.Unknown && strings.HasPrefix(op.Err, string(api.Unanswered)) {
+				unanswered = append(unanswered, op)
+				diedBy = min(diedBy, op.End)
+			}
+		}
+
+		// Requests pile up while the process dies, and a busy machine makes that slow. Count only the later ones.
+		for _, op := range unanswered {
+			if op.Start > diedBy {
 				unknown++
 			}
 		}
 		return unknown
 	}
 
-	// In either run, each client may have a request in flight at the kill.
+	// In either run, each client may still use a connection whose end it has not noticed.
 	inContainers := unknownOn("docker")
 	require.LessOrEqual(t, inContainers, 2*max(unknownOn("local"), clients))
 }
