@@ -68,12 +68,9 @@ func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
 	return err
 }
 
-// dataLossLinger is how long a server keeps its peer port open after it has found that it lost data. The
-// server neither serves clients nor votes in that time.
-//
-// The port stays open so that the peers learn of the loss: when they dial it, the server refuses them and
-// gives the reason. dataLossLinger must therefore be longer than the interval at which peers redial.
-const dataLossLinger = time.Second
+// redialWait is how long a server waits for all its peers to dial it. It must be longer than the interval at which
+// peers redial.
+const redialWait = time.Second
 
 // isNew reports whether a server has yet to see an election. Founders begin in term 1.
 func isNew(status *replica.Status) bool { return status.Term <= 1 }
@@ -90,7 +87,7 @@ func (s *Server) awaitWitnesses(ctx context.Context) {
 		return
 	}
 	select {
-	case <-time.After(dataLossLinger):
+	case <-time.After(redialWait):
 	case <-ctx.Done():
 	}
 }

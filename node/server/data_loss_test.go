@@ -254,7 +254,7 @@ func TestServerLingersToReportDataLoss(t *testing.T) {
 		time.Sleep(600 * time.Millisecond) // longer than a server waits before it dials again
 		require.Contains(t, dial("n3", "").Refusal("n1"), `says server "n2": it had another disk before`)
 		require.ErrorContains(t, s.stop(), "it had another disk before")
-		require.Equal(t, dataLossLinger, time.Since(began))
+		require.Equal(t, redialWait, time.Since(began))
 	})
 }
 

@@ -238,7 +238,9 @@ func (s *Server) close() error {
 		err = s.httpServer.Close()
 	}
 	if s.dataLossErr.Load() != nil {
-		time.Sleep(dataLossLinger)
+		// Keep the peer port open, without serving or voting, so that the peers learn of the loss: when they dial,
+		// the server refuses them and gives the reason.
+		time.Sleep(redialWait)
 	}
 	return errors.Join(err, s.peers.Close(), s.disk.close())
 }
