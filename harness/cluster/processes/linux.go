@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"senkei/internal/base/procenv"
 )
 
 // This file inspects and signals processes on Linux, using /proc. Other systems get the same functions from
@@ -129,17 +131,7 @@ func ignoreExited(err error) error {
 }
 
 // Environ returns the environment of a process, or nil if it has exited or belongs to another user.
-func Environ(id int) []string {
-	proc, err := procfs.NewProc(id)
-	if err != nil {
-		return nil
-	}
-	environ, err := proc.Environ()
-	if err != nil {
-		return nil
-	}
-	return environ
-}
+func Environ(id int) []string { return procenv.Read(id) }
 
 // Program returns a path to the executable of a process.
 func Program(id int) string { return fmt.Sprintf("/proc/%d/exe", id) }

@@ -5,6 +5,8 @@ import (
 	"syscall"
 
 	"github.com/prometheus/procfs"
+
+	"senkei/internal/base/procenv"
 )
 
 func killWithParent(a *syscall.SysProcAttr)      { a.Pdeathsig = syscall.SIGKILL }
@@ -32,8 +34,7 @@ func killTagged(tag string) {
 func findTagged(tag string) (pids []int) {
 	all, _ := procfs.AllProcs() // without /proc, no process is found
 	for _, p := range all {
-		environment, err := p.Environ()
-		if err == nil && slices.Contains(environment, tag) {
+		if slices.Contains(procenv.Read(p.PID), tag) {
 			pids = append(pids, p.PID)
 		}
 	}
