@@ -289,6 +289,12 @@ write: {nats: "kv.{{.Key}}", body: "{{.Value}}", answers: [{has: seq, is: ok}]}}
 	t.Run("mysql", func(t *testing.T) {
 		// Without a SET TRANSACTION before it, BEGIN commits a transaction that was left open.
 		text := strings.NewReplacer("^1040 ", "^(1040|1047) ", "  isolation:", "  # isolation:").Replace(known("mariadb"))
+
+		// The server's default isolation then applies. A COMMIT whose client has hung up may take effect between the
+		// two reads that look for it, so they need one snapshot.
+		require.Contains(t, text, "=READ-COMMITTED")
+		text = strings.Replace(text, "=READ-COMMITTED", "=REPEATABLE-READ", 1)
+
 		sys, server := startStore(t, text, "mariadbd")
 		disturbEveryStep(t, sys, server, history.OnStore, refuseMySQL)
 	})
