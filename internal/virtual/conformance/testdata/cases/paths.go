@@ -60,6 +60,13 @@ func init() {
 		}
 	}
 
+	cases["an empty path outside the node's folders"] = func() {
+		check(os.Chdir("/usr"))
+		show("create", openAndClose("", unix.O_CREAT|unix.O_WRONLY))
+		show("create exclusively", openAndClose("", unix.O_CREAT|unix.O_EXCL))
+		show("change", unix.Truncate("", 0), unix.Chmod("", 0o755), unix.Chown("", -1, -1), unix.UtimesNano("", nil))
+	}
+
 	cases["the working directory"] = func() {
 		top := must(unix.Getwd())
 		saved := must(os.Open("."))

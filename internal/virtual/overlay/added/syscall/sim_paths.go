@@ -141,7 +141,7 @@ func (t *simTrap) resolve(dir, name int, use simPathUse) (simLocation, Errno) {
 	if t.args[name] != 0 {
 		path = t.text(name)
 	}
-	if path == "" && use&simOnEntry != 0 {
+	if path == "" && (use&simOnEntry != 0 || !t.acceptsEmptyPath()) {
 		return simLocation{}, ENOENT
 	}
 	var start simLocation
@@ -171,6 +171,22 @@ func (t *simTrap) resolve(dir, name int, use simPathUse) (simLocation, Errno) {
 		t.replacePath(name, l.real)
 	}
 	return l, 0
+}
+
+// acceptsEmptyPath reports whether an empty path makes the call work on its directory argument.
+func (t *simTrap) acceptsEmptyPath() bool {
+	const emptyPath = 0x1000 // AT_EMPTY_PATH
+	switch t.number {
+	case SYS_READLINKAT:
+		return true
+	case SYS_UTIMENSAT:
+		return t.args[1] == 0 || t.args[3]&emptyPath != 0
+	case SYS_NEWFSTATAT, sysFaccessat2, sysFchmodat2:
+		return t.args[3]&emptyPath != 0
+	case SYS_FCHOWNAT, SYS_LINKAT:
+		return t.args[4]&emptyPath != 0
+	}
+	return false
 }
 
 func (t *simTrap) replacePath(i int, path string) {
