@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"math"
 	"slices"
 
 	"senkei/history"
@@ -18,39 +19,41 @@ const readAttemptsMax = 5
 type finalReads struct {
 	waiting []attempt
 	open    map[history.Process]attempt
-	// dequeuesMax bounds the elements taken from one queue, since a broken queue may never become empty.
-	dequeuesMax int
+	more    continuation // nil if one request reads a whole key
 }
+
+// continuation returns the request that reads on after a successful one, or false if the key has been read to its end.
+// parts counts the key's successful requests, including op.
+type continuation func(op history.Op, parts int) (history.Input, bool)
 
 // attempt is one try at a request. Attempts are numbered from 1.
 type attempt struct {
 	input  history.Input
 	number int
-	taken  int // the elements that earlier dequeues of the key have returned
+	parts  int // the earlier requests that this one continues
 }
 
 // FinalReads returns a generator that reads each key once, for use as a workload's final phase. A read that does not
 // succeed is retried, up to five attempts in all.
 func FinalReads(keys []string) Generator {
-	return finalRequests(keys, history.Input{F: history.Read}, 0)
+	return finalRequests(keys, history.Input{F: history.Read}, nil)
 }
 
-// finalRequests is like FinalReads, but sends the given request for each key instead of a read. If that is a
-// dequeue, it is repeated until the queue is empty or has returned dequeuesMax elements.
-func finalRequests(keys []string, in history.Input, dequeuesMax int) Generator {
+// finalRequests is like FinalReads, but sends the given request for each key instead of a read.
+func finalRequests(keys []string, in history.Input, more continuation) Generator {
 	all := make([]history.Input, len(keys))
 	for i, key := range keys {
 		all[i] = in
 		all[i].Key = key
 	}
-	return newFinalReads(all, dequeuesMax)
+	return newFinalReads(all, more)
 }
 
 // finalInputs returns a final-phase generator that sends each of the given requests.
-func finalInputs(all []history.Input) Generator { return newFinalReads(all, 0) }
+func finalInputs(all []history.Input) Generator { return newFinalReads(all, nil) }
 
-func newFinalReads(all []history.Input, dequeuesMax int) Generator {
-	f := &finalReads{open: map[history.Process]attempt{}, dequeuesMax: dequeuesMax}
+func newFinalReads(all []history.Input, more continuation) Generator {
+	f := &finalReads{open: map[history.Process]attempt{}, more: more}
 	for _, in := range all {
 		f.waiting = append(f.waiting, attempt{input: in, number: 1})
 	}
@@ -79,12 +82,23 @@ func (f *finalReads) Done(op history.Op) {
 	switch {
 	case !ours:
 	case op.Outcome != history.OK && a.number < readAttemptsMax:
-		f.waiting = append(f.waiting, attempt{input: a.input, number: a.number + 1, taken: a.taken})
-	case op.Outcome == history.OK && op.In.F == history.Dequeue && op.Out.Value != history.Absent:
-		// The store is a queue, and may hold more elements. Keep dequeuing until it is empty.
-		if a.taken+1 < f.dequeuesMax {
-			f.waiting = append(f.waiting, attempt{input: a.input, number: 1, taken: a.taken + 1})
+		f.waiting = append(f.waiting, attempt{input: a.input, number: a.number + 1, parts: a.parts})
+	case op.Outcome == history.OK && f.more != nil:
+		if in, ok := f.more(op, a.parts+1); ok {
+			f.waiting = append(f.waiting, attempt{input: in, number: 1, parts: a.parts + 1})
 		}
+	}
+}
+
+// partsMax bounds the final requests on a key that has had the given number of requests, since a broken queue or log
+// may never end. Each request has added at most one element. The margin is for a store that delivers some of them twice.
+func partsMax(requests int) int { return 2*min(requests, math.MaxInt/4) + 10 }
+
+// untilEmpty repeats a dequeue until it finds nothing. It repeats no other request.
+func untilEmpty(requests int) continuation {
+	return func(op history.Op, parts int) (history.Input, bool) {
+		tookElement := op.In.F == history.Dequeue && op.Out.Value != history.Absent
+		return op.In, tookElement && parts < partsMax(requests)
 	}
 }
 

@@ -145,13 +145,11 @@ func (k *keyedPhase) keys() []string {
 // withFinalPhase returns the two phases of a complete workload. The receiver becomes the main phase. The final
 // phase sends the request final, usually a read, once for each key that the main phase used.
 func (k *keyedPhase) withFinalPhase(o Options, final history.Input) Phases {
-	// A queue has had at most one element for each request. The margin is for one that delivers some of them twice.
-	dequeuesMax := func(requests int) int { return 2*min(requests, math.MaxInt/4) + 10 }
 	return Phases{
 		Main:  Timed(k, o),
-		Final: func() Generator { return finalRequests(k.keys(), final, dequeuesMax(k.opsPerKey)) },
+		Final: func() Generator { return finalRequests(k.keys(), final, untilEmpty(k.opsPerKey)) },
 		FinalAfter: func(issued []history.Input) Generator {
-			return finalRequests(keysOf(issued), final, dequeuesMax(len(issued)))
+			return finalRequests(keysOf(issued), final, untilEmpty(len(issued)))
 		},
 		Retired: k.isRetired,
 	}

@@ -168,6 +168,7 @@ func (l *lossFinder) findFinalRead() bool {
 	if len(reads) == 0 {
 		return false
 	}
+	reads = decisivePages(reads, l.history.Ops)
 	l.finalRead = reads[len(reads)-1]
 	l.otherReads = l.lastOfEachNode(reads[:len(reads)-1])
 	l.expected, l.replaced, l.optional = map[history.Value]bool{}, map[history.Value]bool{}, map[int]bool{}

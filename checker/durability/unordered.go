@@ -48,7 +48,7 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 			writers = append(writers, op)
 		}
 	}
-	polled := len(slices.Collect(read.Out.Value.Elements()))
+	from, entries := pageOf(read)
 	return func(write history.Op) bool {
 		switch {
 		case found[write.In.Value]:
@@ -57,7 +57,10 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 			return isOverwritten(read.Out.Value, writers, write)
 		case read.In.F == history.Poll: // a poll may stop early
 			offset, err := strconv.Atoi(string(write.Out.Value))
-			return read.In.Value == "0" && (polled == 0 || err == nil && offset < polled)
+			if err != nil {
+				return from == 0 && len(entries) == 0
+			}
+			return from <= offset && (len(entries) == 0 || offset < from+len(entries))
 		default:
 			return read.In.F == history.Read
 		}
