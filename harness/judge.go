@@ -188,7 +188,7 @@ func (j *runJudge) check(
 	// Skip this if t.Outages is not empty. The store was allowed to lose its data in those outages, but the
 	// weaker models would count the loss as a violation.
 	if len(t.Outages) == 0 && (promised.IsWeak() || !j.VerdictOnly) {
-		r.Consistency, err = r.WeakerModels(ctx, p, object, lim)
+		r.Consistency, err = r.WeakerModels(ctx, p, object, time.Duration(t.Time), lim)
 		if err != nil {
 			return run, property, err
 		}

@@ -310,6 +310,11 @@ func (t Test) roles() cluster.Roles { return t.Roles.For(t.Nodes) }
 func (t Test) clientNodes() []history.NodeID { return t.roles().ClientNodes() }
 
 func (t Test) options() workloads.Options {
+	// By default, some clients only read and others only write. But a weak promise is mostly about what a client sees of
+	// its own writes, and any share of reads makes each client do both.
+	if t.guarantees().IsWeak() {
+		t.Reads = cmp.Or(t.Reads, 0.5)
+	}
 	return workloads.Options{
 		Clients: t.Clients, Nodes: len(t.clientNodes()), Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate,
 		Skew: t.Skew, Reads: t.Reads, ValueBytes: t.ValueBytes, TxnLength: t.TxnLength, Without: t.Without,

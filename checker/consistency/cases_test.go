@@ -75,7 +75,7 @@ func TestAmbiguityIsUnknownButHidesNoViolation(t *testing.T) {
 		l := judge(parse(t, c.history))
 		require.Equal(t, c.want, statuses(l), "%s: %+v", c.name, l.Verdicts)
 		for _, r := range l.Verdicts {
-			if r.Reason != "" {
+			if r.Status != checker.Valid {
 				said.Add(fmt.Sprint(c.name, ": ", r.Model), r.Reason)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // The consistency models, strongest first. MonotonicReads, MonotonicWrites, ReadYourWrites and
@@ -42,6 +43,8 @@ type Verdict struct {
 	// Ops holds the few operations that violate the model, not necessarily in the order in which Reason mentions
 	// them. Ops is empty unless the verdict is Invalid.
 	Ops []history.Op `json:"ops,omitempty"`
+	// Untested is set if Status is Valid, but the history lacks the operations that test the model. Reason names them.
+	Untested bool `json:"untested,omitempty"`
 }
 
 // Applies reports whether h is a non-empty history of registers: only reads, writes and
@@ -94,7 +97,7 @@ func Judge(
 			verdicts[i] = Verdict{Model: verdicts[i].Model, Status: checker.Valid}
 		}
 	}
-	return Judgement{append(verdicts, checkEventual(h))}
+	return Judgement{append(verdicts, checkEventual(h))}.TestedBy(h.Ops)
 }
 
 // budgetGiven names the limit that caused ctx to end, for use in a message. It returns "the memory given" or
@@ -137,13 +140,13 @@ func (j Judgement) Of(model string) Verdict {
 const noneHolds = "None of the weaker consistency models is known to hold."
 
 // Holds reports whether any model is known to hold.
-func (j Judgement) Holds() bool { return len(j.strongestModels()) > 0 }
+func (j Judgement) Holds() bool { return len(j.strongestModels(holds)) > 0 }
 
 // Strongest returns a sentence that names the strongest model that holds. The four session guarantees are not
 // ranked among themselves. So if no stronger model holds, the sentence names all the session guarantees that
 // hold.
 func (j Judgement) Strongest() string {
-	if holding := j.strongestModels(); len(holding) > 0 {
+	if holding := j.strongestModels(holds); len(holding) > 0 {
 		return "Strongest model known to hold: " + strings.Join(holding, ", ") + "."
 	}
 	return noneHolds
@@ -153,19 +156,26 @@ func (j Judgement) Strongest() string {
 //
 //	Still holds: causal consistency; sequential consistency is broken: ...
 //
-// The sentence names the strongest models that the history satisfies. If a model above those is violated, it
-// goes on to explain the nearest one. It never explains a violation of linearizability, which is reported
-// elsewhere.
+// The sentence names the strongest models that the history has tested and satisfies, and then those at least as strong
+// that it satisfies without a test. If a model above all these is violated, it goes on to explain the nearest one. It
+// never explains a violation of linearizability, which is reported elsewhere.
 func (j Judgement) Summary() string {
-	holding := j.strongestModels()
-	if len(holding) == 0 {
+	first := slices.IndexFunc(j.Verdicts, isSatisfied)
+	if first < 0 {
 		return noneHolds
 	}
-	for i := range holding {
-		holding[i] = nounPhrase(holding[i])
+
+	var clauses []string
+	if holding := j.strongestModels(holds); len(holding) > 0 {
+		clauses = append(clauses, "still holds: "+nounPhrases(holding))
 	}
-	text := "Still holds: " + strings.Join(holding, ", ")
-	for _, v := range slices.Backward(j.Verdicts[:j.firstValid()]) {
+	untested := slices.DeleteFunc(j.strongestModels(isSatisfied), func(model string) bool { return holds(j.Of(model)) })
+	if len(untested) > 0 {
+		clauses = append(clauses, "unbroken but untested: "+nounPhrases(untested))
+	}
+	text := textfmt.Capitalize(strings.Join(clauses, "; "))
+
+	for _, v := range slices.Backward(j.Verdicts[:first]) {
 		if v.Status == checker.Invalid && v.Model != Linearizable {
 			return fmt.Sprintf("%s; %s is broken: %s", text, nounPhrase(v.Model), v.Reason)
 		}
@@ -173,19 +183,28 @@ func (j Judgement) Summary() string {
 	return text + "."
 }
 
-// strongestModels names the strongest models that hold.
-func (j Judgement) strongestModels() []string {
-	first := j.firstValid()
-	if first == len(j.Verdicts) {
-		return nil
-	}
-	holding := []string{j.Verdicts[first].Model}
-	for _, v := range j.Verdicts[first+1:] {
-		if isSessionGuarantee(j.Verdicts[first].Model) && isSessionGuarantee(v.Model) && v.Status == checker.Valid {
-			holding = append(holding, v.Model)
+func isSatisfied(v Verdict) bool { return v.Status == checker.Valid }
+func holds(v Verdict) bool       { return isSatisfied(v) && !v.Untested }
+
+// strongestModels names the strongest models whose verdicts qualify.
+func (j Judgement) strongestModels(qualifies func(Verdict) bool) []string {
+	var models []string
+	for _, v := range j.Verdicts {
+		isStrongest := len(models) == 0 || isSessionGuarantee(models[0]) && isSessionGuarantee(v.Model)
+		if isStrongest && qualifies(v) {
+			models = append(models, v.Model)
 		}
 	}
-	return holding
+	return models
+}
+
+// nounPhrases lists models in a sentence.
+func nounPhrases(models []string) string {
+	var phrases []string
+	for _, model := range models {
+		phrases = append(phrases, nounPhrase(model))
+	}
+	return strings.Join(phrases, ", ")
 }
 
 // nounPhrase returns a model's name as a noun phrase.
@@ -198,14 +217,6 @@ func nounPhrase(model string) string {
 	default:
 		return model
 	}
-}
-
-// firstValid returns the index of the strongest model that holds, or len(j.Verdicts) if none does.
-func (j Judgement) firstValid() int {
-	if first := slices.IndexFunc(j.Verdicts, func(v Verdict) bool { return v.Status == checker.Valid }); first >= 0 {
-		return first
-	}
-	return len(j.Verdicts)
 }
 
 func isSessionGuarantee(model string) bool {

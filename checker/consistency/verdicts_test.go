@@ -161,7 +161,7 @@ var examples = []struct {
 		3 r x 2
 		4 r x 1
 		3 r x 2
-		4 r x 2`, "iivvvvvv", "Still holds: causal consistency; sequential consistency is broken: No single order fits these 4 sequences. Process 1 wrote 1 to x. Process 2 wrote 2 to x."},
+		4 r x 2`, "iivvvvvv", "Still holds: monotonic reads; unbroken but untested: causal consistency; sequential consistency is broken: No single order fits these 4 sequences. Process 1 wrote 1 to x. Process 2 wrote 2 to x."},
 	// Based on figure 2(e) of Bouajjani et al., where a process reads a value older than one that
 	// it learned of through another process. Here the chain is longer, so that no session guarantee
 	// is broken.
@@ -177,15 +177,15 @@ var examples = []struct {
 		4 r x 1
 		4 r y 1
 		5 r y 1
-		5 r z 1`, "iiivvvvv", "Still holds: monotonic reads, monotonic writes, read your writes, writes follow reads; causal consistency is broken: Process 4 read nothing from x after it had learned that process 1 wrote 1 to x"},
+		5 r z 1`, "iiivvvvv", "Still holds: monotonic reads, writes follow reads; unbroken but untested: monotonic writes, read your writes; causal consistency is broken: Process 4 read nothing from x after it had learned that process 1 wrote 1 to x"},
 	{"monotonic reads only", password + board + library, "iiiviiiv",
 		"Still holds: monotonic reads; causal consistency is broken: "},
 	{"monotonic writes only", password + calendar + board, "iiiiviiv",
-		"Still holds: monotonic writes; monotonic reads is broken: "},
+		"Still holds: eventual consistency; unbroken but untested: monotonic writes; monotonic reads is broken: "},
 	{"read your writes only", calendar + board + library, "iiiiiviv",
 		"Still holds: read your writes; monotonic writes is broken: "},
 	{"writes follow reads only", password + calendar + library, "iiiiiivv",
-		"Still holds: writes follow reads; read your writes is broken: "},
+		"Still holds: eventual consistency; unbroken but untested: writes follow reads; read your writes is broken: "},
 	// Vogels, "Eventually consistent", 2009: without new updates, all reads eventually return the
 	// last value. Until then they may return anything.
 	{"eventual only", password + calendar + board + library, "iiiiiiiv", "Still holds: eventual " +
@@ -201,10 +201,34 @@ func TestAdjacentModelsAreDistinguished(t *testing.T) {
 	for _, hand := range examples {
 		l := judge(parse(t, hand.history))
 		require.Equal(t, hand.want, statuses(l), "%s: %+v", hand.name, l.Verdicts)
-		require.True(t, strings.HasPrefix(l.Summary(), hand.summary), "%s: %s", hand.name, l.Summary())
+		if !strings.HasPrefix(l.Summary(), hand.summary) {
+			t.Errorf("%s: %s", hand.name, l.Summary())
+		}
 		for _, r := range l.Verdicts {
-			require.Equal(t, r.Status == checker.Valid, r.Reason == "", "%s: %s", hand.name, r.Model)
+			require.Equal(t, r.Status == checker.Valid && !r.Untested, r.Reason == "", "%s: %s", hand.name, r.Model)
 			require.Equal(t, r.Status == checker.Invalid, len(r.Ops) > 0, "%s: %s", hand.name, r.Model)
 		}
+	}
+}
+
+func TestOnlyWhatAHistoryCouldRefuteStillHolds(t *testing.T) {
+	const staleRead = "8 w s 1\n9 r s -\n"
+	for text, want := range map[string][]string{
+		"1 w x 1\n2 r x 1":                   nil,
+		"1 w x 1\n1 r y -":                   nil,
+		"1 r x -\n1 w x 1":                   nil,
+		"1 w x 1\n1 w y 1\n2 r x 1\n2 r y 1": nil,
+		"1 w x 1\n1 r x 1":                   {consistency.Sequential, consistency.Causal, consistency.ReadYourWrites},
+		"1 w x 1\n2 r x 1\n2 r x 1":          {consistency.MonotonicReads},
+		"1 w x 1\n1 w y 1\n2 r y 1\n2 r x 1": {consistency.MonotonicWrites},
+		"1 r s 1\n1 w y 1\n2 r y 1\n2 r s 1": {consistency.WritesFollowReads},
+	} {
+		var tested []string
+		for _, v := range judge(parse(t, staleRead+text)).Verdicts {
+			if v.Status == checker.Valid && !v.Untested && v.Model != consistency.Eventual {
+				tested = append(tested, v.Model)
+			}
+		}
+		require.Equal(t, want, tested, text)
 	}
 }

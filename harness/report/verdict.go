@@ -170,9 +170,13 @@ func newWeakerModels(l *consistency.Judgement, headReason string) *weakerModels 
 		if m.Reason == headReason {
 			m.Reason = "See above."
 		}
+		class := m.Status.String()
+		if m.Untested {
+			class = "untested"
+		}
 		s.Models = append(s.Models, modelRow{
 			Model: clip(m.Model, nameRunes), Meaning: consistency.Meaning(m.Model),
-			Class: m.Status.String(), Reason: clipProse(m.Reason, sentenceRunes),
+			Class: class, Reason: clipProse(m.Reason, sentenceRunes),
 		})
 	}
 	return s
