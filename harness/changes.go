@@ -24,6 +24,7 @@ func changeLog(r Recorded) (checker.Property, error) {
 	// Without watches, the workload versioned-register checks the revisions of reads. A delete that finds nothing is a
 	// kind of read, so it may be stale if reads may.
 	log.ReadRevisions = log.Watched
+	log.Lag = r.Test.promiseFor(r.Workload.Property).Lag
 	log.DeleteRevisions = r.Test.DeleteRevisions && !r.Test.guarantees().MayLag()
 	log.Atomic = r.Test.AtomicWatches
 	log.KnowsCompactions, log.Compactions = r.Test.knowsCompactions(), r.Test.Compactions

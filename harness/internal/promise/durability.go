@@ -153,6 +153,9 @@ func (pr Promise) HasCaughtUp(ctx context.Context, p checker.Property, h history
 			return false
 		}
 	}
+	if p == (changes.Registers{Watched: true}) && !changes.ShowsBatches(h) {
+		return false
+	}
 	return c.findLossesEverywhere(ctx, p, checker.Limits{}).Status == checker.Valid
 }
 

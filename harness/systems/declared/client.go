@@ -405,7 +405,10 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		if err := r.rejectWebPage(a); err != nil {
 			return history.Output{}, err
 		}
-		returnsList := []history.Func{history.Drain, history.Poll, history.Watch, history.Follow, history.Range}
+		if in.F == history.Range {
+			return r.extractRevision(a, history.Output{Value: history.List()})
+		}
+		returnsList := []history.Func{history.Drain, history.Poll, history.Watch, history.Follow}
 		if slices.Contains(returnsList, in.F) {
 			return history.Output{Value: history.List()}, nil
 		}
@@ -444,6 +447,11 @@ func (r *Rule) extractResult(a response, out history.Output) (history.Output, er
 			return history.Output{}, unclearf(a, "the field at %s is not a value, as %v", r.Value, err)
 		}
 	}
+	return r.extractRevision(a, out)
+}
+
+// extractRevision is like [Rule.extractResult], but leaves the value as it is.
+func (r *Rule) extractRevision(a response, out history.Output) (history.Output, error) {
 	if r.Revision.text != "" {
 		v, _ := r.lookup(a, r.Revision.text)
 		if _, err := fmt.Sscan(formatValue(v), &out.Revision); err != nil {

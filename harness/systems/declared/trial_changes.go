@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"senkei/checker"
@@ -21,6 +22,7 @@ func (t *Trial) checkChanges(ctx context.Context) {
 	}
 	log.DeleteRevisions = t.d.DeletesReturnRevisions()
 	log.ReadRevisions = slices.Contains(can, history.Range)
+	log.Lag = math.MaxInt64 // a stale answer is no mistake of the description
 	log.Atomic = t.d.Promise.Watches.text == "atomic"
 	client, record := t.sys.Open(t.at, history.OnRegister), history.NewBuilder()
 	defer client.Close()
@@ -90,7 +92,7 @@ func (t *Trial) checkChanges(ctx context.Context) {
 		t.reportProblem("register follow does not succeed on a healthy node: %v", err)
 	case v.Status == checker.Invalid:
 		t.reportProblem("register: %s %s", v.Reason, adviseOnChanges(v.Kind))
-	case v.Status == checker.Unknown:
+	case v.Kind == checker.NotUnderstood, v.Kind == checker.ThinEvidence:
 		t.reportProblem("register follow: %s", v.Reason)
 	case timedOut:
 		t.reportProblem("register follow: revision %d did not arrive within %v", newest, healthyTimeout)

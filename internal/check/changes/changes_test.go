@@ -79,7 +79,7 @@ func TestLegalLogsAreValid(t *testing.T) {
 		"a stream breaks in a revision":     together(follow(6, `[[7,"k2",4]]`), follow(7, `[[8,"k3",5]]`)),
 
 		"a read has its key's revision":   inTurn(follow(4, `[[6,"k2",2]]`), read("k2", "2", 6), read("k1", "", 4)),
-		"a read has the store's revision": inTurn(follow(4, `[[6,"k2",2]]`), read("k1", "1", 3), read("k2", "2", 9)),
+		"a read has the store's revision": inTurn(follow(4, `[[6,"k2",2]]`), read("k2", "2", 9)),
 		"a value is written twice":        inTurn(put("k2", "2", 7), follow(4, `[[6,"k2",2]]`), read("k2", "2", 6)),
 		"an unknown delete came first": inTurn(
 			ending(history.Unknown, put("k2", "", 0)), put("k2", "3", 7), put("k2", "", 0), follow(4, `[[6,"k2",2]]`)),
@@ -114,6 +114,8 @@ func TestViolationsAreNamed(t *testing.T) {
 		{watchWrongKey, inTurn(follow(1, `[[2,"k1~",1],[4,"k1",null]]`))},
 		{readMisdated, inTurn(read("k2", "2", 5))},
 		{readMisdated, inTurn(read("k1", "1", 4))},
+		{readNotCurrent, inTurn(unknown, follow(6, `[[7,"k1",3]]`), read("k1", "", 0))},
+		{readMisdated, inTurn(unknown, read("k1", "3", 7), put("k2", "4", 8), follow(6, `[[8,"k2",4]]`))},
 		{deleteMissed, inTurn(put("k2", "", 0))},
 		{deleteMissed, inTurn(ending(history.Failed, put("k2", "", 0)), put("k2", "", 0), put("k2", "", 7))},
 	} {

@@ -11,10 +11,12 @@ import (
 // The history does not say which revision a compaction named. But the store had reached that revision when the request
 // ended, so every change that began later has a higher one.
 func (s *scan) checkCompactions() {
-	for i := range s.results {
-		op := &s.results[i]
+	if !s.KnowsCompactions || len(s.entries) == 0 {
+		return
+	}
+	for _, op := range s.results {
 		revision := discardedRevision(op)
-		if len(s.revisions) == 0 || revision < s.revisions[0] { // it may have been compacted before the run
+		if revision < s.entries[0].Revision { // it may have been compacted before the run
 			continue
 		}
 
@@ -30,8 +32,8 @@ func (s *scan) checkCompactions() {
 			continue
 		}
 
-		later, found := s.lowestAfter(func(change *history.Op) bool { return change.Start > lastEnd })
-		if found && later.Revision <= revision {
+		later := s.lowestAfter(wholeStore, func(change *history.Op) bool { return change.Start > lastEnd })
+		if s.Rising && later != nil && later.Revision <= revision {
 			s.report(notCompacted, op, later.witness, "%s was told that revision %d is compacted, but %s, and began after "+
 				"the last request to compact had ended", name(op), revision, later)
 		}

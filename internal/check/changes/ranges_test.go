@@ -49,10 +49,10 @@ func TestLegalBatchesRangesAndNotificationsAreValid(t *testing.T) {
 		"an unknown batch deleted first": inTurn(bothKeys, ending(history.Unknown, movesKey),
 			batch(`[["ka",null],["kc",5]]`, 9), follow(8, `[[9,"kc",5]]`)),
 
-		"ranges show the past":         inTurn(rangeAt("k", 3, `[[2,"k1",1]]`), rangeAt("k", 5, `[]`), rangeAt("k2", 6, `[[6,"k2",2]]`)),
-		"the newest range is stale":    inTurn(withRevision(3, rangeAt("k", 0, `[[2,"k1",1]]`))),
-		"a range names no revision":    inTurn(bothKeys, movesKey, rangeAt("k", 0, `[[6,"k2",2],[8,"kb",4]]`), rangeAt("k", 0, `[]`)),
-		"an unknown delete took a key": inTurn(ending(history.Unknown, put("k2", "", 0)), rangeAt("k", 7, `[]`)),
+		"ranges show the past":          inTurn(rangeAt("k", 3, `[[2,"k1",1]]`), rangeAt("k", 5, `[]`), rangeAt("k2", 6, `[[6,"k2",2]]`)),
+		"a range names its last change": inTurn(withRevision(4, rangeAt("k1", 0, `[]`))),
+		"a range names no revision":     inTurn(bothKeys, movesKey, rangeAt("k", 0, `[[6,"k2",2],[8,"kb",4]]`), rangeAt("ka", 0, `[]`)),
+		"an unknown delete took a key":  inTurn(ending(history.Unknown, put("k2", "", 0)), rangeAt("k", 7, `[]`)),
 
 		"a compaction explains it":        inTurn(rangeAt("k", 3, Compacted), withRevision(4, follow(1, `[]`))),
 		"it was compacted before the run": inTurn(rangeAt("k", 1, Compacted)),
@@ -86,6 +86,11 @@ func TestViolationsOfBatchesRangesAndNotificationsAreNamed(t *testing.T) {
 		{RangeWrong, inTurn(rangeAt("k2", 6, `[[5,"k2",9]]`))},
 		{RangeWrong, inTurn(unknownBatch, rangeAt("k", 0, `[[6,"k2",2],[7,"ka",3]]`))},
 		{RangeWrong, inTurn(bothKeys, movesKey, rangeAt("k", 0, `[[6,"k2",2],[7,"ka",3],[8,"kb",4]]`))},
+		{RangeWrong, inTurn(rangeAt("k2", 6, `[[6,"k2",2],[6,"k2",2]]`))},
+		{RangeWrong, inTurn(rangeAt("k2", 6, `[[6,"k2",2],[6,"tmp/k2",2]]`))},
+		{RangeWrong, inTurn(rangeAt("k2", 6, `[[6,"k2",2],[6,"k2.tmp",2]]`), follow(4, `[[6,"k2",2]]`))},
+		{readNotCurrent, inTurn(withRevision(3, rangeAt("k", 0, `[[2,"k1",1]]`)))},
+		{readNotCurrent, inTurn(bothKeys, rangeAt("kb", 0, `[]`))},
 		{rangeFuture, inTurn(rangeAt("k2", 7, `[[6,"k2",2]]`), put("k3", "3", 7))},
 
 		{notCompacted, inTurn(rangeAt("k", 6, Compacted))},
@@ -100,14 +105,26 @@ func TestViolationsOfBatchesRangesAndNotificationsAreNamed(t *testing.T) {
 	}
 }
 
-func TestARangeReadReturnsOnlyItsOwnKeysAndEachOnce(t *testing.T) {
-	for _, h := range []history.History{
-		inTurn(put("k2", "3", 7), rangeAt("k2", 7, `[[6,"k2",2],[7,"k2",3]]`)),
-		inTurn(put("k2", "3", 7), rangeAt("k2", 7, `[[7,"k2",3],[6,"k2",2]]`)),
-		inTurn(rangeAt("k1", 6, `[[6,"k2",2]]`)),
-	} {
-		require.Equal(t, RangeWrong, fullLog.Scan(h.ByKey(), nil).Kind, "%v", h.Ops[len(h.Ops)-1])
+func TestRangeReadsAreFreshWithoutStoreWideRevisions(t *testing.T) {
+	h := inTurn(bothKeys, rangeAt("kb", 0, `[]`))
+	require.Equal(t, readNotCurrent, Log{ReadRevisions: true}.Scan(h.ByKey(), nil).Kind)
+}
+
+func TestStaleRangeReadsMustShowTheBatchesInTheEnd(t *testing.T) {
+	stale, fresh := rangeAt("kb", 0, `[]`), rangeAt("kb", 0, `[[7,"kb",3]]`)
+	judge := func(h history.History, lag time.Duration) checker.Status {
+		return Log{Rising: true, ReadRevisions: true, Lag: lag}.Scan(h.ByKey(), nil).Status
 	}
+	require.Equal(t, checker.Valid, judge(inTurn(bothKeys, stale, fresh), time.Second))
+
+	h := inTurn(bothKeys, fresh, stale)
+	require.False(t, ShowsBatches(h))
+	require.Equal(t, checker.Invalid, judge(h, time.Second))
+	require.Equal(t, checker.Unknown, judge(h, time.Minute))
+
+	h.Ops[4].Node = "n2" // still has the batch
+	require.True(t, ShowsBatches(h))
+	require.Equal(t, checker.Valid, judge(h, time.Second))
 }
 
 func TestOnlyPromisesForbidSplitsAndCompactions(t *testing.T) {

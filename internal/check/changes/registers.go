@@ -2,6 +2,8 @@ package changes
 
 import (
 	"context"
+	"fmt"
+	"iter"
 	"slices"
 
 	"senkei/checker"
@@ -44,4 +46,30 @@ func (r Registers) CheckKey(ctx context.Context, key string, h history.History, 
 		h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.In.F.SpansKeys() })
 	}
 	return specs.KV.Property.CheckKey(ctx, key, h, lim)
+}
+
+// ExcuseBatchKeys returns v, a verdict of [Registers], unless a batch has changed a key on which there are other
+// operations too. That check ignores batches, so it may err either way, and the verdict is then Unknown. The workloads
+// keep such keys apart, but a user's file need not.
+func ExcuseBatchKeys(v checker.Verdict, keys iter.Seq2[string, []history.Op]) checker.Verdict {
+	isRegister := map[string]bool{}
+	var updates []Update
+	for key, ops := range keys {
+		for _, op := range ops {
+			isRegister[key] = isRegister[key] || !op.In.F.SpansKeys()
+			if op.In.F == history.Batch && op.Outcome != history.Failed {
+				updates = append(updates, ParseBatch(op.In.Value)...)
+			}
+		}
+	}
+
+	i := slices.IndexFunc(updates, func(u Update) bool { return isRegister[u.Key] })
+	if i < 0 {
+		return v
+	}
+	return checker.Verdict{
+		Property: v.Property, Kind: checker.NotUnderstood, Summary: checker.NothingProved,
+		Reason: fmt.Sprintf("a batch changes %s, so only batches, range reads and watches may use that key",
+			history.ShowKey(updates[i].Key)),
+	}
 }

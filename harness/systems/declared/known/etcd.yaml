@@ -227,7 +227,7 @@ objects:
           value: kvs.*
           each: '[{{.mod_revision}},{{json (unbase64 .key)}},{{unbase64 .value}}]'
           revision: header.revision
-        - {status: 200, has: header, is: absent}  # no key had this prefix
+        - {status: 200, has: header, is: absent, revision: header.revision}  # no key had this prefix
         - {status: 400, match: required revision has been compacted, is: compacted}
         - {status: 400, match: required revision is a future revision, is: fail}  # nothing was read
     follow:
