@@ -160,6 +160,9 @@ func TestBatchesAndRangesKeepToTheKeyPrefix(t *testing.T) {
 		if r.FormValue("at") == "1" {
 			w.WriteHeader(http.StatusGone)
 		}
+		if r.FormValue("at") == "0" {
+			w.WriteHeader(http.StatusNotFound)
+		}
 		fmt.Fprintf(w, `{"at": 9, "found": [[4, "%s1", 7]]}`, r.FormValue("prefix"))
 	}))
 	defer s.Close()
@@ -174,7 +177,7 @@ objects:
       answers: [{status: 200, is: ok, revision: at}]
     range:
       http: GET /?prefix={{.Key}}&at={{.Value}}
-      answers: [{status: 200, is: ok, value: found}, {status: 410, is: compacted}]
+      answers: [{status: 200, is: ok, value: found}, {status: 410, is: compacted}, {status: 404, is: absent, revision: at}]
 `), Options{OldData: true}).(*System)
 	client := sys.Open(cluster.Node{ID: "n1", Ports: cluster.Ports{"client": s.Listener.Addr().String()}}, history.OnRegister)
 	defer client.Close()
@@ -187,6 +190,7 @@ objects:
 	}{
 		{history.Batch, `[["ka",7],["kb",null]]`, "*ka=7&*kb=&", history.Output{Revision: 9}},
 		{history.Range, `["kb",5]`, "prefix=*kb&at=5", history.Output{Value: `[[4,"kb1",7]]`}},
+		{history.Range, `["kb",0]`, "prefix=*kb&at=0", history.Output{Value: `[]`, Revision: 9}},
 		{history.Range, `["kb",1]`, "prefix=*kb&at=1", history.Output{Value: `"compacted"`}},
 	} {
 		out, err := client.Invoke(t.Context(), history.Input{F: c.f, Key: "k", Value: c.value})

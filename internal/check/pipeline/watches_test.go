@@ -72,8 +72,7 @@ func TestAReadThatMissesABatchIsNotValid(t *testing.T) {
 	const updates = `[["k1",2],["k2",2]]`
 	v, err := checkWatched(t, answered("batch", "k", updates, updates+`,"revision":3`)+answered("read", "k1", "null", "1"))
 	require.NoError(t, err)
-	require.Equal(t, checker.Unknown, v.Status)
-	require.Contains(t, v.Reason, "a batch changes k1")
+	require.Equal(t, checker.Invalid, v.Status)
 }
 
 func TestAMalformedBatchIsNotHeldAgainstTheStore(t *testing.T) {
