@@ -105,7 +105,8 @@ type decoder struct {
 func newDecoder(o Options) *decoder {
 	return &decoder{
 		assembler: history.NewAssembler(o.Options),
-		nemesis:   &faultTracker{begun: map[string]bool{}, inForce: map[string]int{}}, keyed: o.Keyed,
+		nemesis:   &faultTracker{begun: map[string]bool{}, injecting: map[string]int{}, inForce: map[string]int{}},
+		keyed:     o.Keyed,
 		functions: o.Functions, keys: map[string]string{}, returnsCollection: map[string]bool{},
 	}
 }

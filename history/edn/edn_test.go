@@ -181,8 +181,8 @@ func TestNemesisEventsBecomeFaults(t *testing.T) {
 		{:process :nemesis, :type :info, :f :pause, :value nil, :time 11, :error "no such node"}`), edn.Options{})
 	require.NoError(t, err)
 	require.Equal(t, []history.Span{
-		{ID: 1, Kind: "partition", Text: `start-partition [:isolated {"n1" #{"n2"}}]`, From: 2, To: 7, Start: 3, End: 8},
-		{ID: 2, Kind: "kill", Text: `kill {"n1" :killed}`, From: 3, To: 5, Start: 4, End: 6},
+		{ID: 1, Kind: "partition", Text: `start-partition [:isolated {"n1" #{"n2"}}]`, From: 0, Seen: 2, To: 7, Start: 1, SeenAt: 3, End: 8},
+		{ID: 2, Kind: "kill", Text: `kill {"n1" :killed}`, From: 1, Seen: 3, To: 5, Start: 2, SeenAt: 4, End: 6},
 	}, h.Faults)
 }
 

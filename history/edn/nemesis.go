@@ -9,13 +9,15 @@ import (
 //
 // One nemesis operation injects a fault and another heals it, such as :start-partition and :stop-partition.
 // Jepsen writes two info events for each of these operations: one when it begins, and one when it ends. A
-// fault counts as in force from the end of the injecting operation to the beginning of the healing operation.
+// fault counts as in force from the end of the injecting operation to the beginning of the healing operation, and as
+// being injected during the former.
 // Jepsen does not record whether the fault really took effect.
 //
 // The names of the operations follow jepsen.nemesis.combined. To recognize another pair, add it to injections
 // and healings.
 type faultTracker struct {
 	begun      map[string]bool // nemesis operations that have begun but not ended, by function
+	injecting  map[string]int  // ID of the fault that is being injected, by kind
 	inForce    map[string]int  // ID of the fault in force, by kind
 	faultCount int             // faults injected so far
 	hasKills   bool            // a :kill has occurred, so :start means a restart
@@ -49,15 +51,15 @@ func (t *faultTracker) observe(p *rawEvent) {
 	p.Understood = injects || heals
 	t.begun[p.F] = !t.begun[p.F]
 	t.hasKills = t.hasKills || p.F == "kill"
-	if t.begun[p.F] {
+
+	t.inject(p)
+	if p.Phase == "" && t.begun[p.F] {
 		t.heal(p)
-	} else {
-		t.inject(p)
 	}
 }
 
-// inject marks the nemesis event p as the start of a fault, if its :f names one, such as :kill. It skips p if
-// a fault of that kind is already in force.
+// inject marks the nemesis event p as the beginning or the end of an injection, if its :f names a fault, such as :kill.
+// It skips p if a fault of that kind is already in force.
 //
 // A :start normally begins a fault too. But after the file's first :kill, :start means "restart the killed
 // nodes".
@@ -68,14 +70,24 @@ func (t *faultTracker) inject(p *rawEvent) {
 	if !known || already || isRestart {
 		return
 	}
-	t.faultCount++
-	t.inForce[kind] = t.faultCount
-	id, text := t.faultCount, p.F
+
+	id, isInjecting := t.injecting[kind]
+	if !isInjecting {
+		t.faultCount++
+		id = t.faultCount
+	}
+	if t.begun[p.F] {
+		t.injecting[kind], p.Phase = id, "begin"
+	} else {
+		delete(t.injecting, kind)
+		t.inForce[kind], p.Phase = id, "inject"
+	}
+
+	text := p.F
 	if p.value.Line > 0 && p.value.Kind != form.Nil {
 		text += " " + excerpt(p.value)
 	}
-	p.F, p.Text = kind, text
-	p.Fault, p.Phase = &id, "inject"
+	p.F, p.Text, p.Fault = kind, text, &id
 }
 
 // heal handles a nemesis event p that undoes an earlier fault, as :resume undoes :pause. It gives p the ID of
