@@ -275,10 +275,17 @@ type Test struct {
 // Validate returns an error if a workload parameter or the model of the disks is invalid.
 func (t Test) Validate() error { return cmp.Or(t.options().Validate(), CheckDiskModel(t.Disk)) }
 
-// endedEarly reports whether the run took less time than planned, as after an interrupt. It returns false for a
-// simulated run, whose planned time is virtual and cannot be compared with the wall clock.
+// endedEarly reports whether the clients may have stopped before Test.Time, as after an interrupt.
 func (t Test) endedEarly() bool {
-	return t.Runtime != Simulated && !t.onVirtualTime() && !t.Started.IsZero() && t.Ended.Sub(t.Started) < time.Duration(t.Time)
+	isShortSince := func(start time.Time) bool {
+		isRealTime := t.Runtime != Simulated && !t.onVirtualTime()
+		return isRealTime && !start.IsZero() && t.Ended.Sub(start) < time.Duration(t.Time)
+	}
+
+	// The time since Started includes the build, and the nodes' start and removal. So it can be long even for a run that
+	// was stopped before it healed its faults.
+	wasStopped := t.Healed == 0 && (t.Interrupted || t.FailFast || isShortSince(t.Began))
+	return wasStopped || isShortSince(t.Started)
 }
 
 // onVirtualTime reports whether real programs run on a virtual clock. Waiting is then free, every request costs CPU

@@ -2,6 +2,7 @@ package expect
 
 import (
 	"cmp"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -30,6 +31,9 @@ const (
 	// Lost means that no majority can form: no running node has two-way links to enough other running nodes.
 	// For a store that needs no quorum, Lost instead means that every node that serves clients is down.
 	Lost
+	// ProbablyLost is Lost without the certainty that a verdict needs. The missing nodes were starting or had exited, at
+	// times that are only roughly known, or an earlier fault may have changed the members.
+	ProbablyLost
 )
 
 // Period is an interval of constant Health.
@@ -91,7 +95,7 @@ func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles 
 
 		p := Period{From: from, To: bounds[i+1], Health: healthAt(inForce, downtimes, from, roles)}
 		if changed && p.Health == Lost {
-			p.Health = Unclear
+			p.Health = ProbablyLost
 		}
 		if n := len(periods); n > 0 && periods[n-1].Health == p.Health {
 			periods[n-1].To = p.To
@@ -129,9 +133,10 @@ func healthAt(inForce nemesis.Schedule, downtimes []Downtime, at time.Duration, 
 			mark(cut, d.Links)
 		}
 	}
+	absent := maps.Clone(down)
 	for _, d := range downtimes {
 		if d.From <= at && at < d.To {
-			touched[d.Node] = true
+			touched[d.Node], absent[d.Node] = true, true
 		}
 	}
 
@@ -140,24 +145,35 @@ func healthAt(inForce nemesis.Schedule, downtimes []Downtime, at time.Duration, 
 			return !broken[cluster.Link{From: a, To: b}] && !broken[cluster.Link{From: b, To: a}]
 		}
 	}
-	if len(roles.Quorums()) == 0 && len(without(roles.ClientNodes(), down)) == 0 {
-		return Lost
+	majority := func(nodes []history.NodeID) int { return len(without(nodes, removed))/2 + 1 }
+	isLostWithout := func(gone map[history.NodeID]bool) bool {
+		for _, r := range roles {
+			if r.Quorum && !reachesMajority(without(r.Nodes, gone), majority(r.Nodes), connectedDespite(cut)) {
+				return true
+			}
+		}
+		return len(roles.Quorums()) == 0 && len(without(roles.ClientNodes(), gone)) == 0
 	}
+
 	var needed []quota
 	for _, r := range roles {
 		q := quota{without(r.Nodes, touched), 1}
 		if r.Quorum {
-			q.size = len(without(r.Nodes, removed))/2 + 1
-			if !reachesMajority(without(r.Nodes, down), q.size, connectedDespite(cut)) {
-				return Lost
-			}
+			q.size = majority(r.Nodes)
 		}
 		needed = append(needed, q)
 	}
-	if hasClique(needed, connectedDespite(bad)) {
+
+	switch {
+	case isLostWithout(down):
+		return Lost
+	case hasClique(needed, connectedDespite(bad)):
 		return Healthy
+	case isLostWithout(absent):
+		return ProbablyLost
+	default:
+		return Unclear
 	}
-	return Unclear
 }
 
 func without(nodes []history.NodeID, out map[history.NodeID]bool) []history.NodeID {
