@@ -58,10 +58,10 @@ type Core struct {
 	// valid until it failed. But Ops needs only the read, which returned a value that nobody stored.
 	Ops []history.Op `json:"core"`
 	// The operations that the explanation in Core.Sentences mentions. Some of them may be absent from
-	// Core.Ops.
+	// Core.Ops. If Picture has another culprit, the explanation is about that picture instead.
 	Named []history.Op `json:"named,omitempty"`
 	// Lines maps operation IDs to line numbers in the history file. It has the line of the invocation of each
-	// operation in Ops and Named. It is empty if the line numbers are unknown.
+	// operation in Ops, Named and Picture. It is empty if the line numbers are unknown.
 	Lines map[int]int `json:"lines,omitempty"`
 	// The Cast field gives each transaction in Ops the short name that the explanation uses for it, such as
 	// T1. It is set only for a violation among transactions.

@@ -82,7 +82,7 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 		v, page = judge(eventual, history.OK, c.stale)
 		require.Equal(t, checker.Invalid, v.Status, v.Reason)
 		requireInReport(t, page, v)
-		require.NotContains(t, page, "The longest order")
+		require.NotContains(t, page, "A valid order")
 
 		v, _ = judge(Test{Promised: consistency.Eventual, Recover: Duration(time.Hour)}, history.OK, c.stale)
 		require.Equal(t, checker.Unknown, v.Status, "%s: the store has more time", c.workload)

@@ -90,6 +90,9 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 	if f.Window == nil {
 		f.Window = j.windowOf(ctx, r.Checks, f.Deaths, h)
 	}
+	if f.Window == nil && isOutage(r.Checks.Kind) {
+		f.DateOutage(h.ByKey(), t.gapOf(r.Checks))
+	}
 	cuts, err1 := j.dir.PowerCuts()
 	polls, err2 := files.ReadObservations()
 	run := facts.Run{
@@ -121,6 +124,16 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 		f.Notes = append(f.Notes, fmt.Sprintf("These facts and timeline.log are incomplete: %v.", err))
 	}
 	return f
+}
+
+// gapOf returns the gap in the recovery that v reports, or nil.
+func (t Test) gapOf(v checker.Verdict) *recovery.Gap {
+	for _, gap := range t.Recovery.Gaps {
+		if gap.Kind == v.Kind && gap.Function == v.Subject {
+			return &gap
+		}
+	}
+	return nil
 }
 
 func answeredPolls(observed []expect.Observation) (polls []facts.Poll) {
@@ -185,6 +198,9 @@ func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
 func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *judge.History) *facts.Window {
 	var w facts.Window
 	switch {
+	case v.Kind == brokenInvariant, v.Kind == checker.DesignDiffers:
+		w.To = time.Duration(j.test.BrokenAt)
+		w.From = w.To
 	case v.Kind == replicas.Diverged:
 		c, _ := j.test.compareSamples(j.dir) // the check has reported any error
 		w.From, w.To = c.Divergence()

@@ -207,6 +207,9 @@ func (j *runJudge) check(
 	return run, property, nil
 }
 
+// listsViolations names the checks whose parts are violations, and not expectations.
+var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
+
 // checkProperties returns the verdicts of the checks that do not depend on the workload.
 func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
 	var all []checker.Verdict
@@ -216,7 +219,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 		}
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
-		if p.Name() != (changes.Log{}).Name() && p.Name() != recovery.GapsProperty { // their parts are kinds of violation
+		if !slices.Contains(listsViolations, p.Name()) {
 			j.result.Expectations = append(j.result.Expectations, v.Parts...)
 		}
 	}

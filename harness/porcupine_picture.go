@@ -32,9 +32,12 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
 	paint := secondopinion.Painter(j.workload.Timeline)
 	if core := j.violationOf(key); core != nil && r.Porcupine != nil {
+		core.Picture = violation.Illustrate(core, h.Lookup())
 		ops = j.excerpt(r, ops, core)
-		if paint == nil {
-			paint = secondopinion.PainterOf(j.workload.Property, key)
+		if paint == nil || isBuiltIn(j.workload) {
+			// The verdict may name other operations than the key's first violation does, as for a lost write.
+			related := slices.Concat(violation.Listed(core), violation.Listed(checker.CoreOf(r.Checks.Evidence)))
+			paint = secondopinion.PainterOf(j.workload.Property, core, related)
 		}
 	}
 	if paint == nil || len(ops) == 0 {
@@ -63,21 +66,17 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 
 // excerpt returns those of a key's operations that the picture of its violation shows, or nil if none would do.
 func (j *runJudge) excerpt(r Result, ops []history.Op, core *checker.Core) []history.Op {
-	// The few operations of the proof are the easiest to read. But the proof of a lost write may use an earlier write
-	// than the one that the verdict names.
-	proof := secondopinion.Proof(core)
-	explained := checker.CoreOf(r.Checks.Evidence)
-	if isLoss := explained != nil && explained.Loss != nil; proof != nil && !isLoss {
+	if proof := secondopinion.Proof(core); proof != nil {
 		return proof
 	}
 
 	// A store that permits some anomalies may have had them before its violation, and a picture of all that came
 	// before would blame the first of those.
 	isStrict := !j.test.guarantees().MayLag() && j.test.Crash != KeepsAcknowledged && len(j.test.Outages) == 0
-	if prefix := secondopinion.Prefix(ops, core); prefix != nil && isStrict && r.Porcupine.confirms(core.Key) {
-		return prefix
+	if !isStrict || !r.Porcupine.confirms(core.Key) {
+		return nil
 	}
-	return proof
+	return secondopinion.Prefix(ops, core)
 }
 
 // keyToDraw returns the key of the run's violation, or a key on which the checkers disagree, or the busiest key.
@@ -92,11 +91,12 @@ func keyToDraw(h *judge.History, r Result) string {
 	return key
 }
 
-// violationOf returns the evidence that a key breaks the workload's property, or nil if there is none.
+// violationOf returns a copy of the evidence that a key breaks the workload's property, or nil if there is none.
 func (j *runJudge) violationOf(key string) *checker.Core {
 	for _, part := range j.byKey.Parts {
-		if part.Key == key && part.Status == checker.Invalid {
-			return checker.CoreOf(part.Evidence)
+		if core := checker.CoreOf(part.Evidence); core != nil && part.Key == key && part.Status == checker.Invalid {
+			copied := *core
+			return &copied
 		}
 	}
 	return nil

@@ -89,6 +89,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 		return err
 	}
 	content.Leaderships = leadershipPeriods(observed)
+	content.Restarted = j.test.restartTimes(h.Faults, h.ByKey(), observed, h.Duration)
 	content.Trace, err = j.dir.files().ReadTrace()
 	if err != nil {
 		return err
@@ -96,7 +97,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 	return errors.Join(report.Write(w, content), h.Err())
 }
 
-// buildReport collects the content of a run's report, except for the leadership periods and the trace.
+// buildReport collects the content of a run's report, except for the leadership periods, the restarts and the trace.
 func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	attached := t.Unquoted
 	if plan := dir.planPath(); t.Runtime == Simulated && plan != "" {

@@ -210,11 +210,12 @@ func staleReadAfter(pairs int) (ops []history.Op) {
 func TestPorcupinesPictureOpensAtTheViolation(t *testing.T) {
 	browser := browsertest.Start(t)
 
-	// The picture of a lost write shows all that came before, so that violation is far to the right on its page.
+	refusedWrite := staleReadAfter(1)[:2]
+	refusedWrite[0].Outcome = history.Failed
 	lostWrite := append(staleReadAfter(100)[:200], history.Op{
 		In: history.Input{F: history.Read}, Outcome: history.OK, Invoke: 5000, Complete: 5001,
 	})
-	for _, ops := range [][]history.Op{lostWrite, staleReadAfter(1500)} {
+	for _, ops := range [][]history.Op{refusedWrite, lostWrite, staleReadAfter(1500)} {
 		for _, w := range []workloads.Workload{workloads.Register(), workloads.Delete()} {
 			dir := runOf(t, harness.Test{}, ops)
 			_, err := harness.JudgeWith(t.Context(), dir, w, harness.JudgeOptions{})
@@ -228,6 +229,8 @@ func TestPorcupinesPictureOpensAtTheViolation(t *testing.T) {
 				const box = point.getBoundingClientRect()
 				return box.height > 0 && box.left >= 0 && box.right <= innerWidth && box.top >= 0 && box.bottom <= innerHeight
 			})`)
+			require.Regexp(t, `read of k1 = .*\d s – `, browsertest.Eval[string](picture, `document.querySelector('.culprit').parentNode.textContent`))
+			require.Regexp(t, `process \d+.*write of`, browsertest.Eval[string](picture, `document.querySelector('#canvas svg').textContent`))
 		}
 	}
 }

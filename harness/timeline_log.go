@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -48,17 +49,21 @@ func markLogTimes(t Test, c cluster.Cluster, dir Dir) (stop func()) {
 // excerptLead is how long before its first event the excerpt of the timeline begins.
 const excerptLead = 500 * time.Millisecond
 
+// outageExcerpt is how much of an outage the excerpt covers. That is enough for a few failed elections.
+const outageExcerpt = 5 * time.Second
+
 // excerptPeriod returns the time from the write or the last fault, whichever is earlier, to the failure.
-func excerptPeriod(f *facts.Facts, end time.Duration) (from, to time.Duration) {
-	to = end
-	if f.Window != nil {
-		to = f.Window.To
+func excerptPeriod(f *facts.Facts, faults []history.Span, end time.Duration) (from, to time.Duration) {
+	onset := cmp.Or(f.Onset(), &facts.Window{From: end, To: end})
+	to = onset.To
+	if f.Outage != nil {
+		to += outageExcerpt
 	}
-	if len(f.Faults) > 0 {
-		from = f.Faults[len(f.Faults)-1].Span.Start
-	}
-	if f.Window != nil {
-		from = min(from, f.Window.From)
+
+	for _, s := range faults {
+		if s.Start <= onset.To {
+			from = min(s.Start, onset.From)
+		}
 	}
 	if f.Write != nil {
 		from = min(from, f.Write.Start)
@@ -68,7 +73,7 @@ func excerptPeriod(f *facts.Facts, end time.Duration) (from, to time.Duration) {
 
 // writeTimeline writes timeline.log, and puts an excerpt into f.
 func (j *runJudge) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *judge.History) error {
-	from, to := excerptPeriod(f, h.Duration)
+	from, to := excerptPeriod(f, run.Faults, h.Duration)
 	line := timeline.New(from, to)
 	addFaults(line, run, j.test.lastingKinds())
 	addLeaders(line, run.Polls)

@@ -117,14 +117,16 @@ func (l *lossFinder) searchLastLost(qualifies func(history.Op) bool) (history.Op
 // isAsCertain reports whether the verdict on the lost write "first" also holds for write, given that the final read
 // lacks it. A later write may not have had the time to reach every node, or another node may have it.
 func (l *lossFinder) isAsCertain(write, first history.Op) bool {
-	if len(l.unaskedNodes(write)) > len(l.unaskedNodes(first)) {
-		return false
-	}
-	showsWrite := func(read history.Op) bool { return l.shows(read, write) }
-	return !showsWrite(l.finalRead) && !slices.ContainsFunc(l.otherReads, showsWrite)
+	return len(l.unaskedNodes(write)) <= len(l.unaskedNodes(first)) && !l.isStillShown(write)
 }
 
-// findShownGap returns the gap that the explanation shows: that of write, or of a concurrent write that replaced it.
+// isStillShown reports whether the last read of any replica shows write.
+func (l *lossFinder) isStillShown(write history.Op) bool {
+	showsWrite := func(read history.Op) bool { return l.shows(read, write) }
+	return showsWrite(l.finalRead) || slices.ContainsFunc(l.otherReads, showsWrite)
+}
+
+// findShownGap returns the gap that the explanation shows: that of write, or of another write that replaced it.
 // lost lists the known lost writes.
 func (l *lossFinder) findShownGap(write history.Op, lost []history.Op) gap {
 	// In a collection or a sum, each earlier loss would make a read illegal too.
@@ -136,15 +138,16 @@ func (l *lossFinder) findShownGap(write history.Op, lost []history.Op) gap {
 	}
 	g := l.findGap(write, excused)
 
-	// Concurrent writes need not take effect in the order of their acknowledgements.
+	// The last legal read of a register may show a write that was concurrent, or too recent for the proof. That one is
+	// lost, and write was properly overwritten.
 	if replacesValue(write) && g.wasSeen() && !l.shows(g.seen, write) {
-		suspects := l.acked
+		suspects := slices.Concat(l.acked, l.recent)
 		if l.ignoresModel() {
 			suspects = lost
 		}
 		for _, op := range suspects {
-			overlaps := op.Complete < write.Complete && op.Complete > write.Invoke
-			if overlaps && l.shows(g.seen, op) && l.isAsCertain(op, lost[0]) {
+			isInGap := op.Complete > write.Invoke && op.Invoke < g.seen.Complete && op.Complete < l.finalRead.Invoke
+			if isInGap && l.shows(g.seen, op) && !l.isStillShown(op) {
 				g.write = op
 			}
 		}
@@ -160,7 +163,7 @@ func (l *lossFinder) alignWithResults(g gap) gap {
 		return g
 	}
 	reads := l.readsAfter(g.write)
-	if !replacesValue(g.write) {
+	if !replacesValue(g.write) || !l.shows(g.seen, g.write) {
 		g.seen = g.write
 	}
 	for _, read := range reads {
@@ -169,7 +172,9 @@ func (l *lossFinder) alignWithResults(g gap) gap {
 		}
 	}
 
-	followsSeen := func(read history.Op) bool { return read.Invoke > g.seen.Complete && !l.shows(read, g.write) }
+	followsSeen := func(read history.Op) bool {
+		return read.Invoke > max(g.seen.Complete, g.write.Complete) && !l.shows(read, g.write)
+	}
 	if followsSeen(g.missed) {
 		return g
 	}

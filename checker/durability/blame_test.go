@@ -52,6 +52,11 @@ func TestALossIsShownByTheLastLostWrite(t *testing.T) {
 			checker.LostForGood, "add 28, add 28, read → [29,30]"},
 		{"only a recent write is missing", register, changes("write", 1, 2) + "+2000 p0 write 3\n+1 p0 =\n" + readOf("2", 1),
 			checker.MissingAtEnd, "write 3, write 3, read → 2"},
+		{"a recent write was the last to be seen", register, changes("write", 1, 2) + "+2000 p0 write 3\n+1 p0 =\n" + readOf("3", 1) + readOf("null", 200),
+			checker.LostForGood, "write 3, read → 3, read → nothing"},
+		{"an unanswered write was the last to be seen", register,
+			changes("write", 1, 2) + readOf("2", 1) + "+1 p2 write 3\n" + readOf("3", 1) + readOf("null", 2000),
+			checker.LostForGood, "write 2, read → 2, read → nothing"},
 		{"a recent write does not weaken the verdict", register, changes("write", 1, 3) + "+2000 p0 write 4\n+1 p0 =\n" + readOf("1", 1),
 			checker.LostForGood, "write 3, write 3, read → 1"},
 	} {

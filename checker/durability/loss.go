@@ -137,13 +137,14 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 		return nil
 	}
 
-	g := l.findShownGap(l.lastLost(lost, isPartial), lost)
-	l.unasked = l.unaskedNodes(g.write)
+	last := l.lastLost(lost, isPartial)
+	g := l.findShownGap(last, lost)
+	l.unasked = l.unaskedNodes(last) // a node that lacks it also lacks the write that replaced it
 	l.arrival = l.findArrival(g.write, lost)
 	core.Sentences = slices.Concat(
 		l.describeLost(g), l.countLost(lost, isPartial), g.describeCauses(l.history, l.Nodes, l.finalRead))
 	core.Named = slices.Compact([]history.Op{g.write, g.seen, g.missed, l.finalRead})
-	core.Loss = g.loss()
+	core.Loss, core.Picture = g.loss(), nil
 	if onset != g {
 		core.Loss.Onset = onset.loss()
 	}
@@ -410,10 +411,10 @@ func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
 // describeConflict returns sentences about a set of acknowledged writes that cannot all have taken effect. An
 // example is two compare-and-sets that replaced the same value. At least one of these writes was lost.
 func (l *lossFinder) describeConflict(core *checker.Core) []string {
-	sentences := []string{textfmt.Sentence(fmt.Sprintf(
-		"lost for good: at least one of %d acknowledged writes of %s; no order of the operations includes them all",
-		len(l.acked), history.ShowKey(l.key)))}
-	sentences = append(sentences, core.Sentences[:min(len(core.Sentences), 2)]...)
+	sentences := append(slices.Clone(core.Sentences[:min(len(core.Sentences), 2)]), fmt.Sprintf(
+		"No order of the operations includes all acknowledged writes of %s, so at least one is lost for good.",
+		history.ShowKey(l.key)))
+
 	// The conflict was complete when core.Culprit ended, so the loss lies between it and the first of the writes.
 	first := core.Culprit
 	for _, op := range core.Ops {

@@ -79,8 +79,12 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	switch {
 	case len(inForce) > 0 && len(evidence.Faults) == 0:
 		evidence.Sentences = append(evidence.Sentences, violation.Elsewhere(inForce))
-	case len(h.Faults) > 0:
+	case len(inForce) > 0:
 		evidence.Sentences = append(evidence.Sentences, explain.AboutFaults(*evidence)...)
+	case len(h.Faults) > 0:
+		// Healing takes time, so the last fault may still have been at work.
+		earlier := checker.Core{Culprit: culprit, Faults: h.During(0, from)}
+		evidence.Sentences = append(evidence.Sentences, explain.AboutFaults(earlier)...)
 	}
 	return evidence
 }

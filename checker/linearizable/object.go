@@ -26,8 +26,8 @@ type object struct {
 	removable func(ops []history.Op) []bool
 	closure   func(ops []history.Op) func(part []int, most int) []int
 
-	// visualize is porcupine.Visualize for the model.
-	visualize func(ctx context.Context, lim checker.Limits, h history.History, w io.Writer) error
+	// visualize is porcupine.VisualizeViolation for the model.
+	visualize func(ctx context.Context, lim checker.Limits, h history.History, v *porcupine.Violation, w io.Writer) error
 }
 
 func objectOf[S comparable](m model.Model[S]) object {
@@ -39,8 +39,8 @@ func objectOf[S comparable](m model.Model[S]) object {
 		prune:     hints.Prune,
 		removable: hints.Removable,
 		closure:   hints.Closure,
-		visualize: func(ctx context.Context, lim checker.Limits, h history.History, w io.Writer) error {
-			return porcupine.Visualize(ctx, m, lim, h, w)
+		visualize: func(ctx context.Context, lim checker.Limits, h history.History, v *porcupine.Violation, w io.Writer) error {
+			return porcupine.VisualizeViolation(ctx, m, lim, h, v, w)
 		},
 	}
 	if c, ok := m.(model.Cell[S]); ok {

@@ -45,6 +45,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 		}
 	case engine.Illegal:
 		core := l.explain(ctx, key, h, f)
+		l.explainWithLateAnswers(ctx, h, core)
 		restoreRecorded(core, steps)
 		core.Sentences = append(core.Sentences, describeInitial(key, l.initial.Of(key))...)
 		v.Status, v.Summary = checker.Invalid, "the history is not linearizable"

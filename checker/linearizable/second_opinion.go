@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
+	"senkei/checker/linearizable/porcupine"
 	"senkei/checker/model"
 	"senkei/history"
 )
@@ -29,15 +31,19 @@ func (l linearizable) AskPorcupine(ctx context.Context, key string, h history.Hi
 	return l.decide(ctx, h.Ops, 0).Answer
 }
 
-// DrawWithPorcupine writes Porcupine's picture of the operations of one key. See porcupine.Visualize.
+// DrawWithPorcupine writes Porcupine's picture of a violation on one key. See [porcupine.VisualizeViolation].
 func (l linearizable) DrawWithPorcupine(
-	ctx context.Context, key string, h history.History, lim checker.Limits, w io.Writer,
+	ctx context.Context, key string, h history.History, v porcupine.Violation, lim checker.Limits, w io.Writer,
 ) error {
-	h, _, err := l.setUp(key, h)
+	h, steps, err := l.setUp(key, h)
 	if err != nil {
 		return err
 	}
 
+	v.Context = slices.Clone(v.Context)
+	for i := range v.Context {
+		shiftOp(&v.Context[i], 2*steps)
+	}
 	h.Ops = model.Apart(model.Relevant(h.Ops))
-	return l.visualize(ctx, lim, h, w)
+	return l.visualize(ctx, lim, h, &v, w)
 }

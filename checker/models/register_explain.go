@@ -25,7 +25,7 @@ import (
 func (Register) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	t := explanation{ops: ops, essential: essential, culprit: culprit}
 	for _, explain := range []func() []string{t.explainWrongRefusal, t.explainNeverStored, t.explainLostUpdate,
-		t.explainOldRevision, t.explainStaleRead, t.explainReappearance} {
+		t.explainOldRevision, t.explainStaleRead, t.explainReappearance, t.explainOppositeOrders} {
 		if sentences := explain(); sentences != nil {
 			return sentences
 		}
@@ -212,28 +212,72 @@ func (e explanation) describeLastWrite(observer history.Op) string {
 	return ""
 }
 
-// explainLostUpdate describes two compare-and-sets that both replaced a value that was stored only once.
+// explainLostUpdate describes two compare-and-sets that both replaced a value that was stored only once. The proof may
+// show their effects only by operations that observed their values.
 func (e explanation) explainLostUpdate() []string {
 	if len(e.essential) != 2 {
 		return nil
 	}
-	first, last := e.essential[0], e.essential[1]
-	if !first.Out.Swapped || !last.Out.Swapped || first.In.Expect != last.In.Expect {
+	first, last := e.originOf(e.essential[0]), e.originOf(e.essential[1])
+	areSwaps := first.In.F == history.CAS && last.In.F == history.CAS && first.ID != last.ID
+	v := last.In.Expect
+	if !areSwaps || first.In.Expect != v || !e.hasSingleOrigin(v) {
 		return nil
 	}
-	if first.ID == e.culprit.ID {
+	if e.essential[0].ID == e.culprit.ID {
 		first, last = last, first
 	}
-	v := last.In.Expect
-	if !e.hasSingleOrigin(v) {
+
+	headline := fmt.Sprintf("%s replaced %s by %s, but %s had replaced the same %s",
+		last.Subject(), v, last.In.Value, first.Request(), v)
+	rule := fmt.Sprintf("%s was stored only once, so at most one compare-and-set can have replaced it", v)
+	if v == history.Absent {
+		headline = fmt.Sprintf("%s from nothing to %s took effect, but so did %s",
+			last.Subject(), last.In.Value, first.Request())
+		rule = "nothing ever removed the value, so at most one compare-and-set can have found nothing"
+	}
+
+	for _, op := range e.essential {
+		if op.Looked() {
+			headline += "; " + describeObservation(op, op.Out.Value)
+		}
+	}
+	return asSentences(headline, rule)
+}
+
+// originOf returns op if it is an update, and otherwise the only operation that can have stored the value that op
+// observed. It returns the zero Op if there is no such operation, or if that only sets up the initial value.
+func (e explanation) originOf(op history.Op) history.Op {
+	if op.Changed() {
+		return op
+	}
+
+	v, ok := observedValue(op)
+	storers := e.storers(v)
+	if !ok || v == history.Absent || len(storers) != 1 || model.IsStep(*storers[0]) {
+		return history.Op{}
+	}
+	return *storers[0]
+}
+
+// explainOppositeOrders describes two operations that observed different values, if no simpler pattern fits:
+//
+//	write 1   |------|
+//	write 2    |--|
+//	read = 1        |------|   so 1 came last
+//	read = 2           |--|    so 2 came last
+func (e explanation) explainOppositeOrders() []string {
+	if len(e.essential) != 2 {
 		return nil
 	}
-	once := fmt.Sprintf("%s was stored only once, so at most one compare-and-set can have replaced it", v)
-	if v == history.Absent {
-		once = "nothing ever removed the value, so at most one compare-and-set can have found nothing"
+	a, b := e.essential[0], e.essential[1]
+	first, second := e.originOf(a), e.originOf(b)
+	if !a.Looked() || !b.Looked() || first.In.F == "" || second.In.F == "" || first.ID == second.ID {
+		return nil
 	}
-	return asSentences(fmt.Sprintf("%s by %s, but %s had replaced the same %s",
-		describeObservation(last, v), last.In.Value, first.Request(), v), once)
+
+	return asSentences(fmt.Sprintf("%s, but %s; no order of %s and %s explains both results",
+		describeObservation(a, a.Out.Value), describeObservation(b, b.Out.Value), first.Request(), second.Request()))
 }
 
 // explainOldRevision describes two operations whose revisions went backwards: the first ended before the second
@@ -321,11 +365,38 @@ func (e explanation) explainStaleRead() []string {
 		case len(before) == 1 && !e.wasStoredAfter(*witness, before[0]):
 		case len(before) == 0 && !e.isCertainlyNewer(*witness, found):
 			return e.explainDisagreement(*witness, late, found)
+		case len(before) == 0 && e.mayShowLateSwap(late, *witness):
+			return e.describeLateSwap(late, *witness)
 		default:
 			return e.describeOverwrite(late, found, *witness, before)
 		}
 	}
 	return nil
+}
+
+// mayShowLateSwap reports whether observer found the value of a compare-and-set that may have run after write. The
+// compare-and-set may then be at fault, and not the observer:
+//
+//	write 2      |--|
+//	cas 1 → 3     |----|
+//	read = 3          |--|
+func (e explanation) mayShowLateSwap(observer, write history.Op) bool {
+	swap := e.originOf(observer)
+	if !observer.Looked() || swap.In.F != history.CAS || !write.Changed() || write.In.Expect == swap.In.Value {
+		return false
+	}
+	return swap.Invoke > write.Invoke || isAcked(swap) && !precedes(swap, write)
+}
+
+// describeLateSwap describes the pattern of [explanation.mayShowLateSwap].
+func (e explanation) describeLateSwap(observer, write history.Op) []string {
+	swap := e.originOf(observer)
+	return asSentences(
+		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
+			describeObservation(observer, observer.Out.Value), write.Request(), swap.Request()),
+		fmt.Sprintf("either %s was stored when the register did not hold %s, or %s's result is out of date",
+			swap.In.Value, swap.In.Expect, observer.Who()),
+	)
 }
 
 // wasStoredAfter reports whether the first operation's value is certainly newer than the second operation's.
@@ -374,7 +445,8 @@ func (e explanation) explainDisagreement(early, late history.Op, found history.V
 		fmt.Sprintf("%s, but %s, %s; neither was stored in between",
 			describeObservation(late, found), describeResult(early, first),
 			textfmt.RelativeTime(late.Start-early.End, "before")),
-		"one of them found something old",
+		fmt.Sprintf("both had to find the same value, so either %s or %s was out of date; the history does not show which",
+			first, found),
 	)
 }
 
@@ -456,10 +528,9 @@ func (e explanation) explainReappearance() []string {
 		return nil
 	}
 	return asSentences(
-		fmt.Sprintf("%s was there, then %s, and then %s again, although it was stored only once",
-			found[0], found[1], found[2]),
-		fmt.Sprintf("this was seen by %s, one after the other; one of them found something old",
-			textfmt.Enumerate(who[:])),
+		fmt.Sprintf("%s was there, then %s, and then %s again, as %s show one after the other",
+			found[0], found[1], found[2], textfmt.Enumerate(who[:])),
+		fmt.Sprintf("%s was stored only once, so it cannot come back after %s has replaced it", found[0], found[1]),
 	)
 }
 

@@ -45,6 +45,8 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":1,"type":"ok","f":"write","value":1}` + "\n"
 		write2 = `{"process":2,"type":"invoke","f":"write","value":2}
 			{"process":2,"type":"ok","f":"write","value":2}` + "\n"
+		openSwap = `{"process":3,"type":"invoke","f":"cas","value":[1,2]}` + "\n"
+		swapped  = `{"process":3,"type":"ok","f":"cas","value":[1,2]}` + "\n"
 	)
 	readBy := func(process, value string) string {
 		return `{"process":` + process + `,"type":"invoke","f":"read","value":null}
@@ -86,8 +88,17 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			[]string{"Process 4's compare-and-set replaced 1 by 3, but process 3's compare-and-set from 1 to 2 had replaced the same 1.",
 				"1 was stored only once, so at most one compare-and-set can have replaced it."}},
 		{"two that found nothing", swapBy("3", "[null,2]") + swapBy("4", "[null,3]"),
-			[]string{"Process 4's compare-and-set replaced nothing by 3, but process 3's compare-and-set from nothing to 2 had replaced the same nothing.",
+			[]string{"Process 4's compare-and-set from nothing to 3 took effect, but so did process 3's compare-and-set from nothing to 2.",
 				"Nothing ever removed the value, so at most one compare-and-set can have found nothing."}},
+		{"a lost update that a read shows first", write1 + openSwap + swapBy("4", "[1,3]") + readBy("5", "2") + swapped,
+			[]string{"Process 3's compare-and-set replaced 1 by 2, but process 4's compare-and-set from 1 to 3 had replaced the same 1.",
+				"1 was stored only once, so at most one compare-and-set can have replaced it."}},
+		{"a lost update that only a read shows", write1 + openSwap + swapBy("4", "[1,3]") + readBy("5", "2"),
+			[]string{"Process 3's compare-and-set replaced 1 by 2, but process 4's compare-and-set from 1 to 3 had replaced the same 1; process 5's read returned 2.",
+				"1 was stored only once, so at most one compare-and-set can have replaced it."}},
+		{"a cas that may have ignored a write", write1 + openSwap + strings.ReplaceAll(write2, "2", "7") + swapped + readBy("5", "2"),
+			[]string{"Process 5's read returned 2, although process 7's write of 7 had been acknowledged, and process 3's compare-and-set from 1 to 2 cannot have succeeded after that.",
+				"Either 2 was stored when the register did not hold 1, or process 5's result is out of date."}},
 		{"a cas from a stale value", write1 + write2 + swapBy("4", "[1,3]"),
 			[]string{"Process 4's compare-and-set replaced 1, which had been overwritten: process 2's write of 2 was acknowledged before the compare-and-set began.",
 				"A linearizable compare-and-set had to find 2 or something newer."}},
@@ -123,7 +134,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":4,"type":"invoke","f":"write","value":2}` + "\n" +
 			readBy("5", "1") + readBy("5", "2") + readBy("5", "1") + readBy("5", "2") + readBy("5", "1"),
 			[]string{"These results contradict each other: process 5's read = 1; process 5's read = 2; process 5's read = 1; process 5's read = 2; process 5's read = 1.",
-				"The longest valid order has 8 operations, and process 5's read cannot come next: it returned 1 but the register held 2."}},
+				"After a valid order of 8 operations, process 5's read cannot come next: it returned 1 but the register held 2."}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := judge(t, c.lines)
@@ -149,10 +160,11 @@ func TestExplanationNamesActiveFaults(t *testing.T) {
 	}{
 		"no fault at all":    {write + begin + end, nil},
 		"in force":           {write + inject + begin + heal + end, []string{"The fault 'kill n2' began 4 ms before the read."}},
-		"healed":             {write + inject + heal + begin + end, []string{"The fault 'kill n2' ended 1 ms before the read."}},
+		"healed":             {write + inject + heal + begin + end, []string{"The healing of the fault 'kill n2' began 1 ms before the read."}},
 		"begun while open":   {write + begin + late + end, []string{"The pause began 500 µs after the read did."}},
-		"seen in force late": {write + strings.Replace(inject, `"inject"`, `"begin"`, 1) + begin + end + strings.Replace(inject, "1000000", "9000000", 1), []string{"The fault 'kill n2' began 4 ms before the read."}},
-		"later or earlier":   {inject + heal + write + begin + end + late, []string{"No fault was in force at that time."}},
+		"seen in force late": {write + strings.Replace(inject, `"inject"`, `"begin"`, 1) + begin + end + strings.Replace(inject, "1000000", "9000000", 1), []string{"The fault 'kill n2' began 4 ms before the read, and was still being injected."}},
+		"healed earlier":     {inject + heal + write + begin + end, []string{"The healing of the fault 'kill n2' began 1 ms before the read."}},
+		"later":              {write + begin + end + late, []string{"No fault was in force at that time."}},
 		"without any times":  {write + `{"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject"}` + "\n" + `{"process":5,"type":"invoke","f":"read","key":"x","value":null}` + "\n" + end, []string{"The kill began before the read."}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -100,8 +100,8 @@ func (v *verdictText) listGroups(t *tally.Tally, groups []tally.Group) {
 			v.addCode(rankLink, signature.Label, entry+"  # for --known FILE")
 		}
 	case len(fresh) > 0:
-		v.add(rankGroups, "%s. To let one pass, copy its lines to a file, and add --known FILE:",
-			textfmt.Count(len(fresh), "distinct failure"))
+		v.add(rankGroups, "%s; one bug can have several. To let one pass, copy its lines to a file for --known FILE:",
+			textfmt.Count(len(fresh), "symptom"))
 		v.addEntries(fresh, t.Total().Runs > 1)
 	}
 	if len(known) > 0 {
@@ -169,7 +169,7 @@ func (v *verdictText) addSkipped(names []string) {
 	}
 }
 
-const groupsJSONUsage = "print the verdict and the distinct failures as JSON on stdout, the text on stderr"
+const groupsJSONUsage = "print the verdict and the symptoms as JSON on stdout, the text on stderr"
 
 // textOutput returns where a command with the flag --json prints its text.
 func textOutput(cmd *cobra.Command) io.Writer {

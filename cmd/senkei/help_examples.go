@@ -48,7 +48,7 @@ var introductions = map[string]introduction{
 			{"senkei hunt mystore.yaml", "for five minutes"},
 			{"senkei hunt mystore.yaml --runtime sim", "simulated, if the store is written in Go"},
 			{"senkei hunt etcd --compose . --budget 30m", "on the services of your compose file"},
-			{"senkei hunt mystore.yaml --keep-going --skip power", "every distinct failure, without power cuts"},
+			{"senkei hunt mystore.yaml --keep-going --skip power", "every symptom, without power cuts"},
 		},
 		flags: "budget runtime keep-going skip known",
 		page:  "hunt",

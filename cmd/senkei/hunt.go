@@ -49,7 +49,7 @@ func huntCommand() *cobra.Command {
 		"a flag for every node of the reference store; may be given several times")
 	flags.StringVar(&f.Bug, "bug", "", "build the reference node with the known bug `NAME`; the hunt gets no hint of it")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
-	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each distinct failure")
+	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each symptom")
 	runcommand.AddSkipFlag(flags, &f.Options)
 	runcommand.AddDiskFlag(flags, &f.Disk)
 	flags.StringVar(&f.store, "results", resultsdir.Default(), resultsUsage)

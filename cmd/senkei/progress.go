@@ -108,7 +108,7 @@ func (p *runProgress) text(s harness.Snapshot) string {
 		parts[leader] = "no leader"
 	}
 	if len(s.Down) > 0 {
-		parts[down] = textfmt.JoinNames(s.Down, func(n history.NodeID) string { return string(n) }) + " down"
+		parts[down] = textfmt.JoinNames(s.Down, func(n history.NodeID) string { return string(n) }) + " silent"
 	}
 	if s.Violations > 0 {
 		parts[violated] = textfmt.Count(s.Violations, "key") + " violated"

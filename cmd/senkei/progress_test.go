@@ -67,7 +67,7 @@ func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
 		Phase: "driving", Elapsed: 45 * time.Second, Led: true, Counts: loop.Counts{OK: 30144},
 		Down: []history.NodeID{"n1", "n2"}, Injecting: []string{"restart n1, n2"},
 	}
-	require.Equal(t, "  15s left  driving  no leader  n1, n2 down  restart n1, n2 (under way)", m.text(s))
+	require.Equal(t, "  15s left  driving  no leader  n1, n2 silent  restart n1, n2 (under way)", m.text(s))
 }
 
 func TestEachFaultLeavesALine(t *testing.T) {

@@ -167,7 +167,7 @@ func (v *verdictText) addExplanation(checks checker.Verdict) (namesFault bool) {
 		v.addFaultsInForce(faults)
 	}
 	if core != nil && len(core.Lines) > 0 {
-		v.addOperations(violation.Shown(core))
+		v.addOperations(core)
 	}
 	return len(faults) > 0
 }
@@ -286,31 +286,23 @@ func formatFaultCounts(counts map[string]int) string {
 // listedOperationsMax limits how many operations are listed for one violation.
 const listedOperationsMax = 10
 
-// addOperations adds a violation's operations with their line numbers in the history file.
+// addOperations adds a violation's operations with their line numbers in the history file. A part of a proof may be a
+// legal history, so the list is whole, or says that it is not.
 func (v *verdictText) addOperations(core *checker.Core) {
-	ops, more := selectOperations(core)
+	all := violation.Listed(core)
+	ops := all[:min(len(all), listedOperationsMax)]
+	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
+
 	for _, op := range ops {
-		done := op.String()
-		if op.Outcome == history.Unknown { // any reply came after the violation, and is not part of the proof
-			done = op.In.String() + ", not yet answered"
-		}
 		when := ""
 		if core.Culprit.End > 0 {
 			when = ", " + timestamp(op.Start)
 		}
-		// Of a long list, the operations that the explanation names are enough.
-		importance := rankVerbose
-		isNamed := slices.ContainsFunc(core.Named, func(named history.Op) bool { return named.ID == op.ID })
-		if op.ID == core.Culprit.ID {
-			importance = rankEssential
-		} else if isNamed || len(ops) <= listedOperationsMax/2 {
-			importance = rankExplanation
-		}
-		v.add(importance, "    line %d%s: %s",
-			core.Lines[op.ID], when, textfmt.Shorten(fmt.Sprintf("%s%s: %s", op.Who(), op.On(), done), sentenceRunes))
+		v.add(rankProof, "    line %d%s: %s",
+			core.Lines[op.ID], when, textfmt.Shorten(fmt.Sprintf("%s%s: %s", op.Who(), op.On(), op), sentenceRunes))
 	}
-	if more > 0 {
-		v.add(rankVerbose, "    and %s", textfmt.Count(more, "more operation"))
+	if more := len(all) - len(ops); more > 0 {
+		v.add(rankProof, "    and %s, which --json lists", textfmt.Count(more, "more operation"))
 	}
 }
 
@@ -323,32 +315,6 @@ func timestamp(d time.Duration) string {
 	// Duration.Seconds adds two floats, which can give a result such as 4.8503110000000005. A single division avoids
 	// that.
 	return strconv.FormatFloat(float64(d)/float64(time.Second), 'f', -1, 64) + " s"
-}
-
-// selectOperations chooses at most listedOperationsMax operations of a violation to print. It first takes the
-// operations that the violation's explanation mentions, and then the latest of the rest. It returns the
-// chosen operations in invocation order, and the number of operations left out.
-func selectOperations(core *checker.Core) (ops []history.Op, more int) {
-	named, known, chosen := map[int]bool{core.Culprit.ID: true}, map[int]bool{}, map[int]bool{}
-	for _, op := range core.Named {
-		named[op.ID] = true
-	}
-	for _, op := range slices.Concat(core.Ops, core.Named, []history.Op{core.Culprit}) {
-		if !known[op.ID] {
-			known[op.ID] = true
-			ops = append(ops, op)
-		}
-	}
-	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
-	for _, first := range []bool{true, false} {
-		for _, op := range slices.Backward(ops) {
-			if named[op.ID] == first && len(chosen) < listedOperationsMax {
-				chosen[op.ID] = true
-			}
-		}
-	}
-	more = len(ops) - len(chosen)
-	return slices.DeleteFunc(ops, func(op history.Op) bool { return !chosen[op.ID] }), more
 }
 
 // showsConsistency reports whether to print the list of weaker consistency models that a non-linearizable history

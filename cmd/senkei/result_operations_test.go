@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,17 +11,23 @@ import (
 	"senkei/history"
 )
 
-func TestNamedOperationsAreListedFirst(t *testing.T) {
+func TestACrowdedVerdictListsTheNamedOperationsAndCountsTheRest(t *testing.T) {
 	op := func(id int) history.Op { return history.Op{ID: id, Invoke: 2 * id, Complete: 2*id + 1} }
 	core := &checker.Core{Culprit: op(30), Named: []history.Op{op(0), op(7), op(30)}}
 	for id := 1; id <= 30; id++ {
 		core.Ops = append(core.Ops, op(id))
 	}
-	ops, more := selectOperations(core)
-	var ids []int
-	for _, op := range ops {
-		ids = append(ids, op.ID)
+	core.Lines = map[int]int{}
+	core.Each(func(op *history.Op) { core.Lines[op.ID] = op.ID })
+
+	v := newVerdictText(checker.Invalid, "INVALID", "the history is not linearizable")
+	v.addOperations(core)
+	v.addCode(rankLink, "Report", strings.Repeat("long/", 200))
+	var out strings.Builder
+	v.print(&out, false)
+
+	for _, id := range []int{0, 7, 23, 24, 25, 26, 27, 28, 29, 30} {
+		require.Contains(t, out.String(), fmt.Sprintf("line %d:", id))
 	}
-	require.Equal(t, []int{0, 7, 23, 24, 25, 26, 27, 28, 29, 30}, ids)
-	require.Equal(t, 21, more)
+	require.Contains(t, out.String(), "and 21 more operations")
 }

@@ -104,7 +104,7 @@ unknown.`,
 		"draw half of the plans from those in this `FOLDER`, and add the plans that reach rare situations")
 	flags.Bool("json", false, groupsJSONUsage)
 	flags.IntVar(&f.worker, "worker", -1, "run this process's share of a campaign")
-	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps, besides one of each distinct failure")
+	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps, besides one of each symptom")
 	_ = flags.MarkHidden("worker") // fails only for an undefined flag
 	return cmd
 }

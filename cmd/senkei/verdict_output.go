@@ -35,9 +35,10 @@ type rank int
 const (
 	rankWarning     rank = iota // always printed, on top of the limit
 	rankList                    // likewise: what was left out
-	rankGroups                  // the distinct failures, however many; they stand above the verdict
+	rankGroups                  // the symptoms, however many; they stand above the verdict
 	rankLink                    // the report and the next command; always printed, and never abridged
 	rankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
+	rankProof                   // the operations of a violation; always printed, beyond the limit if need be
 	rankFact                    // what a failed run recorded; abridged, and skipped if it does not fit
 	rankExplanation             // printed in order while there is room
 	rankFigure                  // likewise, in the room that is left
@@ -189,6 +190,10 @@ func (v *verdictText) abridge() []paragraph {
 	}
 	for _, i := range essential {
 		extend(i, v.paragraphs[i].text, 0)
+	}
+	for _, i := range byRank[rankProof] {
+		shown[i] = v.paragraphs[i]
+		room -= shown[i].height()
 	}
 	for _, r := range []rank{rankExplanation, rankFigure} {
 		for _, i := range byRank[r] {

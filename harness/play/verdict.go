@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/violation"
 )
 
 // Verdict is the checker's result for the history so far.
@@ -24,7 +25,7 @@ type Verdict struct {
 }
 
 // Refusal names an operation that cannot come next, and says why. To explain an invalid history, the checker
-// builds the longest legal order that it can from Verdict.Core. Refusals show where it got stuck.
+// builds a legal order from Verdict.Core. Refusals show where it got stuck.
 type Refusal struct {
 	Op     string `json:"op"`
 	Reason string `json:"reason"`
@@ -48,6 +49,7 @@ func (p *Player) Judge() Verdict {
 	if core == nil {
 		return v
 	}
+	core = violation.Shown(core)
 	v.Key = core.Key
 	v.Sentences = core.Sentences
 	v.Culprit = core.Culprit.ID

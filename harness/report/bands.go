@@ -18,12 +18,14 @@ type band struct {
 	tone       string
 	from, to   int     // history positions, clamped to the view
 	seen       int     // position at which a fault was confirmed; equals "from" if not known separately
+	back       int64   // see Report.Restarted; in microseconds, and 0 unless it is after the healing began
 	events     []event // the boundaries that fall inside the view
 }
 
-// viewBands returns a band for each leader and each fault that was active between the history positions lo
-// and hi. The leaders' bands come first.
-func viewBands(leaders []history.LeaderChange, faults []history.Span, c clock, lo, hi int) []band {
+// viewBands returns a band for each leader and each fault that was active between the history positions v.lo
+// and v.hi. The leaders' bands come first.
+func (v *viewBuilder) viewBands(leaders []history.LeaderChange, faults []history.Span) []band {
+	c, lo, hi := v.clock, v.lo, v.hi
 	inside := func(b *band, position int, us int64) {
 		if position > lo && position < hi {
 			b.events = append(b.events, event{position, us})
@@ -51,14 +53,17 @@ func viewBands(leaders []history.LeaderChange, faults []history.Span, c clock, l
 	}
 	bands = bands[max(len(bands)-maxViewBands, 0):]
 	for _, f := range faults[:min(len(faults), maxViewBands)] {
-		if f.From >= hi || f.To <= lo {
+		if !v.isInView(f) {
 			continue
 		}
 		from, to := c.span(f)
 		certain := f.Certain()
 		b := band{
 			name: clip(f.Kind, 14), tone: toneClass(f.Kind), text: clip(f.Text, nameRunes),
-			from: max(f.From, lo), to: min(f.To, hi), seen: min(max(certain.From, lo), hi),
+			from: max(f.From, lo), to: min(max(f.To, lo), hi), seen: min(max(certain.From, lo), hi),
+		}
+		if back := v.report.Restarted[f.From]; back > f.End {
+			b.back = back.Microseconds()
 		}
 		inside(&b, f.From, from)
 		inside(&b, certain.From, c.at(certain.From, certain.Start))
@@ -66,6 +71,11 @@ func viewBands(leaders []history.LeaderChange, faults []history.Span, c clock, l
 		bands = append(bands, b)
 	}
 	return bands
+}
+
+// isInView reports whether the fault was active during the drawn operations, or its nodes were not back yet.
+func (v *viewBuilder) isInView(f history.Span) bool {
+	return f.From < v.hi && (f.To > v.lo || v.report.Restarted[f.From] > max(v.ops[0].Start, 0))
 }
 
 // drawBands draws horizontal bars that show who was leader, and below them a bar for each fault. Each fault
@@ -98,6 +108,10 @@ func (v *viewBuilder) drawBands() {
 		d := viewBand{
 			X: left, Begun: seen - left, Y: y, W: max(right-left, 2), H: viewBandH - 4, Tone: b.tone,
 			Text: b.text, Shade: b.tone != "leader",
+		}
+		if back := v.axis.atTime(b.back, v.Left, v.Right); b.back > 0 && back > right {
+			d.W, d.Ending = back-left, back-right
+			v.Restarting = true
 		}
 		if !sharesLine {
 			d.Name = b.name

@@ -65,7 +65,7 @@ func TestCycleArrowsHaveReasons(t *testing.T) {
 			for _, text := range []string{"T1 read x before T2 appended 0 to it", "n1 · term 7", "kill n1", "T2: read x = [1]"} {
 				require.Contains(t, page, text)
 			}
-			require.NotContains(t, page, "The longest order that works")
+			require.NotContains(t, page, "A valid order")
 			require.NotContains(t, page, "1 key")
 			require.NotContains(t, page, "</i>compare-and-set", "the legend names only functions that occur")
 			drawing := page[strings.Index(page, "<svg"):]

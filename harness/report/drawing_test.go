@@ -56,7 +56,7 @@ func TestARowNamesTheNodeOfEachOfItsOperations(t *testing.T) {
 	d := newViolationView(violation.Shown(&checker.Core{Ops: r.History.Ops, Culprit: read}), r, newClock(r.History, 0))
 
 	require.Equal(t, []string{"n1", "n2"}, []string{d.Rows[0].Sub, d.Rows[1].Sub})
-	require.Equal(t, "write 2 ?", d.Table[2].Label, "the list on a narrow screen marks it too")
+	require.Equal(t, "write 2, outcome unknown", d.Table[2].Label, "the list on a narrow screen marks it too")
 }
 
 func TestOperationColumnsRoundTrip(t *testing.T) {
@@ -186,7 +186,7 @@ func TestTheViolationViewShowsTheViolation(t *testing.T) {
 	require.Equal(t, "culprit", byLabel["read → 5713"].Class)
 	require.Equal(t, "✕", byLabel["read → 5713"].Badge)
 	require.Equal(t, "2", byLabel["cas 5713 → 5764"].Badge)
-	require.True(t, byLabel["write 5790 ?"].Open)
+	require.True(t, byLabel["write 5790, outcome unknown"].Open)
 	require.Less(t, byLabel["cas 5713 → 5764"].X, byLabel["read → 5764"].X, "the order of the history")
 	require.Less(t, byLabel["cas 5713 → 5764"].X+byLabel["cas 5713 → 5764"].W, byLabel["read → 5713"].X, "the order of the history")
 	var names []string
@@ -206,15 +206,27 @@ func TestALargeCoreIsDrawnInPart(t *testing.T) {
 	golden.Says(t, d.Omitted)
 }
 
-func TestLaterAnsweredOperationIsOpen(t *testing.T) {
+func TestAnOperationIsDrawnWithItsFinalOutcome(t *testing.T) {
 	r := staleRead()
 	core := slices.Clone(checker.CoreOf(r.Verdict.Evidence).Ops)
 	cut := &core[0] // ok in the history, but still open in the prefix
 	cut.Outcome, cut.Complete = history.Unknown, history.Never
 	checker.CoreOf(r.Verdict.Evidence).Ops = core
 	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, newClock(r.History, r.Duration))
-	require.Equal(t, "write 5713 open", d.Bars[0].Label)
-	require.Equal(t, "later", d.Table[0].To)
+	require.Equal(t, "write 5713", d.Bars[0].Label)
+	require.Equal(t, "ok", d.Table[0].Outcome)
+}
+
+func TestTheBandOfAKillLastsUntilItsNodesAnswer(t *testing.T) {
+	r := staleRead()
+	core := violation.Shown(checker.CoreOf(r.Verdict.Evidence))
+	core.Faults, r.History.Leaders, r.Leaderships = nil, nil, nil
+	r.History.Faults = []history.Span{{Kind: "kill", From: 1, To: 2, Start: 1, End: 2}}
+	require.Empty(t, newViolationView(core, r, newClock(r.History, r.Duration)).Bands)
+
+	r.Restarted = map[int]time.Duration{1: core.Culprit.Start}
+	require.Positive(t, newViolationView(core, r, newClock(r.History, r.Duration)).Bands[0].Ending)
+	require.Equal(t, core.Culprit.Start.Microseconds(), newPage(r).data.Faults[0].To)
 }
 
 func TestProcessesShareRows(t *testing.T) {

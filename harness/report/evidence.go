@@ -66,6 +66,9 @@ func focusOnLoss(c *checker.Core, r Report) {
 			c.Ops[i], _ = op.Within(c.Parts)
 		}
 	}
+	picture := *c.Picture
+	picture.Ops = c.Ops
+	c.Picture = &picture
 
 	faults := slices.DeleteFunc(slices.Clone(r.History.Faults), func(s history.Span) bool {
 		return s.To < c.Loss.Write.Invoke || s.Start > c.Loss.Missed.End
@@ -88,7 +91,7 @@ type explanation struct {
 	Transactions bool // set for a violation among transactions, which has no operation order to list
 }
 
-// step is one row in the explanation of a violation. The explanation first lists the longest legal order of
+// step is one row in the explanation of a violation. The explanation first lists a legal order of
 // operations that the checker found. It then lists the operations that could not come next, each with a Reason.
 type step struct{ Op, Who, Reason string }
 

@@ -219,7 +219,7 @@ func newPage(r Report) *page {
 	p.describeRun(r, sum)
 	p.data = pageData{End: c.end, Timed: c.timed, Measures: sum.measures.read(), Leaders: timelineLeaders(r, c)}
 	p.Functions = functionLegend(r.History.Ops)
-	p.addFaults(r.History.Faults, r.Lasting)
+	p.addFaults(r)
 	p.addLeaders(r.History.Leaders)
 	if p.Trace != nil {
 		p.data.Trace = &p.Trace.data
@@ -311,10 +311,12 @@ func (p *page) Style() template.CSS { return template.CSS(Style) }
 func (p *page) Script() template.JS { return template.JS(script()) }
 
 // addFaults adds the faults to the drawing and to the table.
-func (p *page) addFaults(spans []history.Span, lasting []string) {
+func (p *page) addFaults(r Report) {
+	spans := r.History.Faults
 	p.FaultNote = truncationNote(len(spans), maxFaults, "fault")
 	for _, s := range spans[:min(len(spans), maxFaults)] {
 		from, to := p.clock.span(s)
+		to = max(to, r.Restarted[s.From].Microseconds())
 		seen, _ := p.clock.span(s.Certain())
 		kind := clip(s.Kind, 24)
 		p.data.Faults = append(p.data.Faults, faultData{
@@ -324,7 +326,7 @@ func (p *page) addFaults(spans []history.Span, lasting []string) {
 			Kind: kind, Tone: toneClass(s.Kind), What: clip(s.Text, nameRunes),
 			From: p.clock.stamp(from, 3), To: p.clock.stamp(to, 3), Lasted: latency(to - from),
 		}
-		if s.To == history.Never || slices.Contains(lasting, s.Kind) {
+		if s.To == history.Never || slices.Contains(r.Lasting, s.Kind) {
 			row.To = "not healed"
 		}
 		if !p.clock.timed {

@@ -74,6 +74,9 @@ type Report struct {
 	// Leaderships lists the periods in which each node believed that it was the leader. If the list is empty,
 	// the page draws History.Leaders instead.
 	Leaderships []Leadership
+	// Restarted holds the time by which all nodes of a crash had answered again, by the fault's Span.From. The
+	// fault's band lasts until then.
+	Restarted map[int]time.Duration
 	// Diagnosis is the result of "senkei why", or nil.
 	Diagnosis *diagnosis.Diagnosis
 	// Trace is nil if no messages were traced.

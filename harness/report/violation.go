@@ -34,6 +34,7 @@ type violationView struct {
 	Timed                 bool
 	Badges                bool // some bar has a number or a cross
 	Begun                 bool // some fault band has a pale left end: its injection took time
+	Restarting            bool // some fault band has a pale right end: its nodes took time to come back
 	OwnViews              bool // each leader band shows when that node itself believed that it led
 	BetweenPolls          bool // some leader band has a pale end: the role changed between two polls
 	Transactions          bool // one row per transaction instead of one per client
@@ -49,7 +50,7 @@ type viewBar struct {
 	X, Y, W, H float64
 	Class      string // "read", "write", …; and "culprit", "open", "failed"
 	Open       bool   // drawn without an end
-	Badge      string // place in the longest legal order, or "✕" if refused
+	Badge      string // place in the legal order, or "✕" if refused
 	Label      string
 	LabelX     float64
 }
@@ -57,7 +58,7 @@ type viewBar struct {
 type viewBand struct {
 	X, Y, W, H float64
 	Begun      float64 // width of the pale left end, before the fault or the leadership was confirmed
-	Ending     float64 // width of the pale right end, after the node was last seen to lead
+	Ending     float64 // width of the pale right end, after the node was last seen to lead, or its restart began
 	Tone       string  // "fault-0" … or "leader"
 	Name, Text string
 	TextX      float64
@@ -92,22 +93,9 @@ const (
 
 // opsToShow returns at most limit operations of e's picture, in invocation order.
 func opsToShow(e *checker.Core, limit int) []history.Op {
-	// If not all operations fit, prefer the one that exposed the violation, then those that the explanation names, and
-	// those that the checker could not place in a legal order. After those, prefer the most recent.
-	rank := map[int]int{}
-	for _, r := range e.Refused {
-		rank[r.Op.ID] = 1
-	}
-	for _, op := range slices.Concat(e.Named, e.Picture.Origins) {
-		rank[op.ID] = 2
-	}
-	rank[e.Culprit.ID] = 3
-
-	byInvoke := func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) }
-	shown := slices.Concat(e.Ops, e.Picture.Origins)
-	slices.SortStableFunc(shown, func(a, b history.Op) int { return cmp.Or(rank[b.ID]-rank[a.ID], byInvoke(b, a)) })
+	shown := violation.Listed(e)
 	shown = shown[:min(len(shown), limit)]
-	slices.SortStableFunc(shown, byInvoke)
+	slices.SortStableFunc(shown, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	return shown
 }
 
@@ -159,6 +147,14 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 		violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: opsToShow(e, limit),
 		core: e, report: r, clock: c,
 	}
+
+	// Evidence that has no picture of its own lacks the answers that came after the violation.
+	for i, op := range s.ops {
+		if whole, found := s.recorded(op); found && op.Outcome == history.Unknown && whole.Outcome == history.OK {
+			s.ops[i] = whole
+		}
+	}
+
 	notes := clipAll(e.Picture.Notes, sentenceRunes, maxNotes)
 	if drawn, all := len(s.ops), len(e.Ops)+len(e.Picture.Origins); drawn < all {
 		whole := "core"
@@ -175,7 +171,7 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 	if len(r.leaderships(c)) > 0 {
 		leaders = nil // drawLeaderships shows when each node believed that it led instead
 	}
-	s.bands = viewBands(leaders, s.faults(), c, s.lo, s.hi)
+	s.bands = s.viewBands(leaders, s.faults())
 	s.layout()
 	s.drawBands()
 	if s.Transactions {
@@ -187,14 +183,13 @@ func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
 	return s.violationView
 }
 
-// faults returns the faults to draw: those of the core, and any others that hit a node of the drawing meanwhile. The
-// drawing may begin before the core does.
+// faults returns the faults to draw: those of the core, and any others of that time. A fault on another node may explain a
+// change of leader.
 func (v *viewBuilder) faults() []history.Span {
 	faults := slices.Clone(v.core.Faults)
-	for _, f := range v.report.History.During(v.lo, v.hi) {
+	for _, f := range v.report.History.Faults {
 		isListed := slices.ContainsFunc(faults, func(listed history.Span) bool { return listed.From == f.From })
-		hitsNode := slices.ContainsFunc(v.ops, func(op history.Op) bool { return violation.Hits(f, op.Node) })
-		if hitsNode && !isListed && len(faults) < maxViewBands {
+		if v.isInView(f) && !isListed && len(faults) < maxViewBands {
 			faults = append(faults, f)
 		}
 	}
@@ -204,7 +199,7 @@ func (v *viewBuilder) faults() []history.Span {
 
 // assignBadges chooses the badge to show on each operation's bar.
 //
-// The checker records the longest legal order of operations that it found (Core.Order). The operations in
+// The checker records a legal order of operations that cannot be extended (Core.Order). The operations in
 // that order are numbered 1, 2 and so on. The operations that cannot legally come next (Core.Refused) are
 // marked ✕.
 func (v *viewBuilder) assignBadges() {
@@ -284,10 +279,8 @@ func (v *viewBuilder) label(op history.Op) string {
 		return v.resultLabel(op) + ": data gone"
 	case op.Outcome == history.Failed:
 		return v.resultLabel(op) + " failed"
-	case op.Outcome == history.Unknown && v.succeededLater(op):
-		return v.resultLabel(op) + " open"
 	case op.Outcome == history.Unknown:
-		return v.resultLabel(op) + " ?"
+		return v.resultLabel(op) + ", outcome unknown"
 	default:
 		return v.resultLabel(op)
 	}
@@ -355,13 +348,6 @@ func (v *viewBuilder) selectionLabel(op history.Op) string {
 		text += ", without " + clip(strings.Join(without, ", "), valueRunes)
 	}
 	return label(history.Op{In: op.In}) + " → " + text
-}
-
-// succeededLater reports whether op succeeded in the end. It looks in the full history, because v.core stops
-// at the violation and so lacks the outcomes of operations that were still running.
-func (v *viewBuilder) succeededLater(op history.Op) bool {
-	whole, found := v.recorded(op)
-	return found && whole.Outcome == history.OK
 }
 
 // recorded returns an operation of the core as the full history has it.

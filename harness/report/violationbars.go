@@ -72,9 +72,6 @@ func (v *viewBuilder) drawBar(op history.Op, y float64) {
 	if op.Err != "" {
 		row.Outcome += ": " + clip(op.Err, nameRunes)
 	}
-	if op.Outcome == history.Unknown && v.succeededLater(op) {
-		row.To, row.Outcome = "later", "open when the violation was complete"
-	}
 	if op.IsGone() {
 		row.Outcome = "was told that the data is gone"
 	}

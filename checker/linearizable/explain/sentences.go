@@ -50,8 +50,8 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 				textfmt.Capitalize(subject), r.Reason))
 		} else {
 			sentences = append(sentences, fmt.Sprintf(
-				"The longest valid order has %d operations, and %s cannot come next: %s.",
-				len(e.Order), subject, r.Reason))
+				"After a valid order of %s, %s cannot come next: %s.",
+				textfmt.Count(len(e.Order), "operation"), subject, r.Reason))
 		}
 	}
 	return sentences
@@ -59,7 +59,7 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 
 // AboutFaults returns sentences that relate the violation to the injected faults. They name up to three
 // faults that were active during e.Culprit, the operation that revealed the violation, and the last of
-// e.Faults that ended before that operation began.
+// e.Faults whose healing began before that operation.
 func AboutFaults(e checker.Core) []string {
 	const most = 3
 	var sentences []string
@@ -75,7 +75,7 @@ func AboutFaults(e checker.Core) []string {
 		}
 	}
 	if last != nil {
-		sentences = append(sentences, fmt.Sprintf("The %s ended %s the %s.",
+		sentences = append(sentences, fmt.Sprintf("The healing of the %s began %s the %s.",
 			faultName(*last), textfmt.RelativeTime(e.Culprit.Start-last.End, "before"), e.Culprit.In.F.Noun()))
 	}
 	if len(sentences) == 0 {
@@ -89,8 +89,13 @@ func describeOverlap(s history.Span, culprit history.Op) string {
 		return fmt.Sprintf("The %s began %s the %s did.",
 			faultName(s), textfmt.RelativeTime(s.Start-culprit.Start, "after"), culprit.In.F.Noun())
 	}
-	return fmt.Sprintf("The %s began %s the %s.",
-		faultName(s), textfmt.RelativeTime(culprit.Start-s.Start, "before"), culprit.In.F.Noun())
+
+	stage := ""
+	if s.Seen > culprit.Invoke {
+		stage = ", and was still being injected"
+	}
+	return fmt.Sprintf("The %s began %s the %s%s.",
+		faultName(s), textfmt.RelativeTime(culprit.Start-s.Start, "before"), culprit.In.F.Noun(), stage)
 }
 
 // faultName names a fault, as in "partition 'n1 cut off from n2'" or "fault 'kill n2'".

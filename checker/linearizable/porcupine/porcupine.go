@@ -55,35 +55,13 @@ func Check(ctx context.Context, m porcupine.Model, ops []porcupine.Operation, by
 	return b.answer(porcupine.CheckOperationsTimeout(b.limit(m), ops, 0))
 }
 
-// exploreSteps limits each Porcupine search that [Visualize] runs to this many calls of the model's Step
-// method.
-const exploreSteps = 1 << 21
-
-// explore runs Porcupine on ops for at most exploreSteps steps. It returns the answer and the partial
-// linearizations that Porcupine found.
-func explore(
-	ctx context.Context, o engine.Object, ops []history.Op, bytes int64,
-) (engine.Answer, porcupine.LinearizationInfo) {
-	states := o.States()
-	b := newBudget(ctx, states.Bytes, len(ops), bytes)
-	b.stepsLeft = exploreSteps
-	result, info := porcupine.CheckOperationsVerbose(b.limit(porcupineModel(states)), toPorcupineOps(ops), 0)
-	return b.answer(result), info
-}
-
 // toPorcupineOps converts ops to Porcupine's form. Timestamps are positions in the history, never clock
 // times. An operation without a completion returns after all others.
 func toPorcupineOps(ops []history.Op) []porcupine.Operation {
 	end := lastEvent(ops) + 1
-	clients := map[history.Process]int{}
 	list := make([]porcupine.Operation, len(ops))
 	for i, op := range ops {
-		if _, ok := clients[op.Process]; !ok {
-			clients[op.Process] = len(clients)
-		}
-		list[i] = porcupine.Operation{
-			ClientId: clients[op.Process], Input: &ops[i], Call: int64(op.Invoke), Return: int64(min(op.Complete, end)),
-		}
+		list[i] = porcupine.Operation{Input: &ops[i], Call: int64(op.Invoke), Return: int64(min(op.Complete, end))}
 	}
 	return list
 }
@@ -116,13 +94,5 @@ func porcupineModel(states engine.States) porcupine.Model {
 			return true, after
 		},
 		Hash: func(state any) uint64 { return maphash.Comparable(seed, state.(int32)) },
-		DescribeOperation: func(input, _ any) string {
-			// Porcupine numbers its rows by itself, so the label has to name the client.
-			op := input.(*history.Op)
-			return op.Who() + op.On() + ": " + op.String()
-		},
-		// Porcupine's page treats the description of a state as HTML, so it must be escaped. The description of an
-		// operation is treated as plain text.
-		DescribeState: func(state any) string { return htmlEscaper.Replace(states.Text(state.(int32))) },
 	}
 }

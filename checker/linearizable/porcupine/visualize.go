@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/anishathalye/porcupine"
@@ -19,9 +20,12 @@ import (
 // These constants limit the size of a visualization, so that a browser can still display it. For an illegal
 // history, Porcupine's output grows quadratically with the number of operations.
 const (
-	visualOpsMax   = 2000
-	visualStepsMax = 200_000 // the total length of the partial linearizations drawn
+	visualOpsMax    = 2000
+	visualOrdersMax = 20 // partial linearizations
 )
+
+// exploreSteps limits the search for a picture to this many calls of the model's Step method.
+const exploreSteps = 1 << 21
 
 // Visualize writes Porcupine's own picture of one key's history, as a self-contained HTML page. h holds the
 // key's operations and all faults of the run, and the picture shows both. For a long history, only the
@@ -35,8 +39,21 @@ const (
 func Visualize[S comparable](
 	ctx context.Context, m model.Model[S], lim checker.Limits, h history.History, w io.Writer,
 ) error {
-	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
-	o := engine.ObjectOf(m)
+	return VisualizeViolation(ctx, m, lim, h, nil, w)
+}
+
+// Violation is Senkei's explanation of the operations in a picture.
+type Violation struct {
+	Headline string
+	Culprit  int // the ID of the operation that shows the violation
+	// Context holds operations that are drawn but not checked, such as the refused write of a value that was read.
+	Context []history.Op
+}
+
+// VisualizeViolation is like [Visualize], and also shows v, unless that is nil.
+func VisualizeViolation[S comparable](
+	ctx context.Context, m model.Model[S], lim checker.Limits, h history.History, v *Violation, w io.Writer,
+) error {
 	all := model.Relevant(h.Ops)
 	// Let the model simplify the operations of unknown outcome, as it does before a check. This changes how
 	// they are drawn. A write that timed out would otherwise extend to the end of the history. If a read
@@ -44,39 +61,65 @@ func Visualize[S comparable](
 	if prune := model.HintsOf(m).Prune; prune != nil {
 		all = prune(all)
 	}
-	var info porcupine.LinearizationInfo
-	drawn := min(len(all), visualOpsMax)
-	for {
-		_, info = explore(ctx, o, prefixOf(all, drawn), lim.MemoryBytes)
-		if totalLinearizationLength(info) <= visualStepsMax {
-			break
-		}
-		drawn /= 2
-	}
-	info.AddAnnotations(annotations(h.Faults, all, drawn))
+	ops := prefixOf(all, min(len(all), visualOpsMax))
+	p := newPage(ops, h.Faults, v)
 
-	var page strings.Builder
-	if err := porcupine.Visualize(porcupineModel(o.States()), info, &page); err != nil {
-		return fmt.Errorf("draw %d operations: %w", drawn, err)
+	states := engine.ObjectOf(m).States()
+	b := newBudget(ctx, states.Bytes, len(p.operations), cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes))
+	b.stepsLeft = exploreSteps
+	result, info := porcupine.CheckOperationsVerbose(b.limit(pictureModel(states)), p.operations, 0)
+	keepLongestOrders(info, slices.IndexFunc(p.Boxes, func(b box) bool { return b.IsCulprit }))
+	info.AddAnnotations(p.annotations)
+
+	p.Summary = summarize(b.answer(result))
+	if len(ops) < len(all) {
+		p.Summary += fmt.Sprintf(" The picture is cut: the first %d of %d operations.", len(ops), len(all))
 	}
-	_, err := io.WriteString(w, openAtViolation(page.String()))
-	return err
+
+	var drawn strings.Builder
+	if err := porcupine.Visualize(pictureModel(states), info, &drawn); err != nil {
+		return fmt.Errorf("draw %d operations: %w", len(ops), err)
+	}
+	return p.write(w, drawn.String())
 }
 
-// openAtViolation extends the script of Porcupine's page, so that the page follows its own link "jump to first error"
-// when it has loaded. The link does nothing if the history is legal.
-func openAtViolation(page string) string {
-	const jump = `
-      addEventListener('load', () => document.querySelector('#jump-link').dispatchEvent(new Event('click')))
-    `
-	end := strings.LastIndex(page, "</script>")
-	if end < 0 {
-		return page
+// summarize returns the sentences with which a page states Porcupine's answer.
+func summarize(a engine.Answer) string {
+	switch a {
+	case engine.Legal:
+		return "Porcupine finds a valid order of these operations."
+	case engine.Illegal:
+		return "Porcupine finds no valid order of these operations. The grey line joins the linearization points (LP) " +
+			"of its longest attempt. Red lines lead to those that cannot come next."
+	default:
+		return "Porcupine ran out of time or memory, so its red lines show only where it stopped."
+	}
+}
+
+// start is the input of an operation that precedes all others in a picture, and does nothing. Porcupine marks an error
+// only at the end of a partial linearization, so it would mark none if the first operation were illegal.
+type start struct{}
+
+// pictureModel extends [porcupineModel] with descriptions, and with the operation [start].
+func pictureModel(states engine.States) porcupine.Model {
+	m := porcupineModel(states)
+	step := m.Step
+	m.Step = func(state, input, output any) (bool, any) {
+		if input == (start{}) {
+			return true, state
+		}
+		return step(state, input, output)
 	}
 
-	// Porcupine scrolls smoothly, which takes seconds on a wide page.
-	script := strings.Replace(page[:end], "behavior: 'smooth'", "behavior: 'instant'", 1)
-	return script + jump + page[end:]
+	m.DescribeOperation = func(input, _ any) string {
+		if input == (start{}) {
+			return "start"
+		}
+		return label(*input.(*history.Op))
+	}
+	// Porcupine's page treats the description of a state as HTML, and that of an operation as plain text.
+	m.DescribeState = func(state any) string { return htmlEscaper.Replace(states.Text(state.(int32))) }
+	return m
 }
 
 var htmlEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&quot;", "'", "&#39;")
@@ -91,39 +134,14 @@ func prefixOf(all []history.Op, n int) []history.Op {
 	return minimize.Prefix(all[:n], history.Op{Complete: all[n].Invoke, End: all[n].Start})
 }
 
-// totalLinearizationLength adds up the lengths of the partial linearizations that Porcupine found. Porcupine's
-// HTML output contains them all, so the total predicts the size of that file.
-func totalLinearizationLength(info porcupine.LinearizationInfo) int {
-	n := 0
-	for _, partition := range info.PartialLinearizations() {
-		for _, order := range partition {
-			n += len(order)
-		}
-	}
-	return n
-}
-
-// The function annotations returns the labels to draw beside the first n operations of a history. There is
-// one label for each fault in that period, and a row for each kind, because faults overlap. If the history has more
-// than n operations, another label says that it was cut short.
-func annotations(faults []history.Span, all []history.Op, n int) []porcupine.Annotation {
-	const faultColor, noteColor = "#f6c1c1", "#f3e2a0"
-	end := lastEvent(prefixOf(all, n))
-	var list []porcupine.Annotation
-	for _, s := range faults {
-		if s.From > end || len(all) > 0 && s.To < all[0].Invoke {
-			continue
-		}
-		list = append(list, porcupine.Annotation{
-			Tag: s.Kind, Start: int64(s.From), End: int64(min(s.To, end)),
-			Description: s.Kind, Details: s.Text, BackgroundColor: faultColor,
+// keepLongestOrders drops all but the longest partial linearizations from info, whose lists it changes in place. The page
+// opens with the first. So of equally long ones, it prefers one that lacks the operation with the index culprit.
+func keepLongestOrders(info porcupine.LinearizationInfo, culprit int) {
+	partitions := info.PartialLinearizations()
+	for i, orders := range partitions {
+		slices.SortFunc(orders, func(a, b []int) int {
+			return cmp.Or(len(b)-len(a), slices.Index(a, culprit)-slices.Index(b, culprit), slices.Compare(a, b))
 		})
+		partitions[i] = orders[:min(len(orders), visualOrdersMax)]
 	}
-	if n < len(all) {
-		list = append(list, porcupine.Annotation{
-			Tag: "note", Start: int64(end), End: int64(end), BackgroundColor: noteColor,
-			Description: fmt.Sprintf("cut: the first %d of %d operations", n, len(all)),
-		})
-	}
-	return list
 }

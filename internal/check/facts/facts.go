@@ -7,6 +7,7 @@ package facts
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -25,6 +26,8 @@ type Facts struct {
 	Brief []string `json:"brief,omitempty"`
 	// Window is nil if the failure has no known moment, as when a store never serves again.
 	Window *Window `json:"window,omitempty"`
+	// Outage is the time in which such a store stopped serving, or nil. A later fault may have made the outage last.
+	Outage *Window `json:"outage,omitempty"`
 	// Write is the write that was lost or, for a wrong read, the latest write in the proof that ended before it.
 	// Witness is the operation that showed the failure: for a lost write, the first to miss it. Either may be nil.
 	Write   *history.Op `json:"write,omitempty"`
@@ -32,7 +35,7 @@ type Facts struct {
 	// Operations holds the operations that the reports show, in order.
 	Operations []Operation `json:"operations,omitempty"`
 	Key        string      `json:"key,omitempty"`    // as sent to the store
-	Attack     string      `json:"attack,omitempty"` // the scene of the last fault in Faults
+	Attack     string      `json:"attack,omitempty"` // the scene of the last fault before the failure
 	// Faults and PowerCuts hold the latest of those that came before the end of Window.
 	Faults        []Fault        `json:"faults,omitempty"`
 	EarlierFaults int            `json:"earlier_faults,omitempty"` // the number left out
@@ -97,7 +100,7 @@ func OfCore(core *checker.Core) *Facts {
 	case core.Loss != nil:
 		f.setLoss(*core.Loss, core.Culprit)
 	default:
-		f.setProof(violation.Shown(core))
+		f.setProof(core)
 	}
 	slices.SortFunc(f.Operations, func(a, b Operation) int { return cmp.Compare(a.Op.Invoke, b.Op.Invoke) })
 	return f
@@ -116,17 +119,32 @@ func (f *Facts) setLoss(l checker.Loss, finalRead history.Op) {
 	f.addOperation(finalRead, "still misses it")
 }
 
-func (f *Facts) setProof(core *checker.Core) {
+func (f *Facts) setProof(proof *checker.Core) {
+	core := violation.Shown(proof)
 	culprit := core.Culprit
 	f.Witness = &culprit
 	f.Window = &Window{culprit.Start, culprit.End}
+
 	f.addOperation(culprit, "shows the violation")
-	for _, op := range slices.Backward(slices.Concat(core.Ops, core.Named)) {
+	listed := violation.Listed(core)
+	for _, op := range listed {
 		f.addOperation(op, "")
-		if op.Outcome == history.OK { // a cycle of transactions is complete only with the last of them
-			f.Window.To = max(f.Window.To, op.End)
+	}
+	if len(listed) > maxOperations {
+		f.Notes = append(f.Notes, fmt.Sprintf("These facts cover %d of the violation's %d operations.",
+			len(f.Operations), len(listed)))
+	}
+
+	// A cycle of transactions is complete only with the last of them. The picture's late answers do not count, because
+	// the proof does without them.
+	if !core.Picture.Separate {
+		for _, op := range slices.Concat(proof.Ops, proof.Named) {
+			if op.Outcome == history.OK {
+				f.Window.To = max(f.Window.To, op.End)
+			}
 		}
 	}
+
 	named := core.Named
 	if len(named) == 0 {
 		named = core.Ops
@@ -149,5 +167,8 @@ func (f *Facts) addOperation(op history.Op, role string) {
 
 // isInTime reports whether something at the given time came before the failure was complete.
 func (f *Facts) isInTime(at time.Duration) bool { return f.Window == nil || at <= f.Window.To }
+
+// Onset returns the time in which things went wrong, or nil if that is not known.
+func (f *Facts) Onset() *Window { return cmp.Or(f.Window, f.Outage) }
 
 func tail[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }

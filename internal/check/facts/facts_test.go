@@ -9,6 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/diskloss"
+	"senkei/internal/base/exchange"
 )
 
 func opAt(second int, f history.Func) history.Op {
@@ -43,7 +44,7 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 	})
 	require.Equal(t, []string{
 		"Power cut at 3.000 s: n2 lost 4 KiB of `state.json`, which it never synced. It also lost changes to `LOG`.",
-		`The last attack before the failure was the scene "power-cut-majority". Its faults: pause n3 at 1.000 s; cut n2 at 3.000 s.`,
+		`The last attack before the failure was the scene "power-cut-majority". Latest faults first: cut n2 at 3.000 s; pause n3 at 1.000 s.`,
 		"The write went missing between 2.000 s and 4.000 s.",
 		"The key was sent as `p_k1`.",
 	}, f.Sentences)
@@ -100,4 +101,44 @@ func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
 	require.Empty(t, killed.describeDeposed(&read))
 	polls[1].Term = 1
 	require.Empty(t, Run{Polls: polls}.describeDeposed(&read))
+}
+
+func TestAnOutageIsExplainedByTheFaultsAtItsBeginning(t *testing.T) {
+	ops := []history.Op{opAt(1, history.Write), opAt(2, history.Write), opAt(4, history.Write), opAt(5, history.Read), opAt(60, history.Write)}
+	ops[0].Outcome, ops[2].Outcome, ops[4].Outcome = history.Failed, history.Unknown, history.Failed
+
+	var f Facts
+	f.DateOutage(history.History{Ops: ops}.ByKey(), nil)
+	f.Describe(Run{Faults: []history.Span{
+		{Text: "kill n1", Start: 3 * time.Second, SeenAt: 4 * time.Second}, {Text: "pause n2", Start: 50 * time.Second},
+	}})
+	require.Equal(t, []string{
+		"The outage began between the last success at 2.000 s and a failure at 4.000 s.",
+		"Faults before the failure, latest first: kill n1 began between 3.000 s and 4.000 s.",
+	}, f.Sentences)
+	require.Len(t, f.Faults, 2, "the later one may have made it last")
+}
+
+func TestARenameThatWasLostBeforeTheWriteIsNamed(t *testing.T) {
+	write, read := opAt(5, history.Write), opAt(9, history.Read)
+	core := &checker.Core{Culprit: read, Ops: []history.Op{write, read}}
+	losses := []diskloss.Loss{
+		{Kind: diskloss.Data, Path: "wal", Bytes: 4096}, {Kind: diskloss.Rename, Path: "vote", OldPath: "vote.new", Bytes: 10},
+	}
+
+	f := OfCore(core)
+	f.Describe(Run{Verdict: checker.Verdict{Evidence: core}, PowerCuts: []diskloss.Cut{{At: time.Second, Node: "n2", Losses: losses}}})
+	require.Contains(t, f.Brief[0], "n2 lost the rename of")
+}
+
+func TestARefusedWriteThatWasReadHasItsRequests(t *testing.T) {
+	write, read := opAt(1, history.Write), opAt(2, history.Read)
+	write.Outcome, write.In.Value, read.Out.Value = history.Failed, "7", "7"
+	proof := []history.Op{read}
+
+	f := OfCore(&checker.Core{Culprit: read, Ops: proof, Picture: &checker.Picture{Culprit: read, Ops: proof, Origins: []history.Op{write}}})
+	require.Equal(t, write, f.Operations[0].Op)
+	require.Empty(t, f.describeResent())
+	f.Operations[0].Exchanges = make([]exchange.Exchange, 2)
+	require.Contains(t, f.describeResent(), "a node that it tried earlier")
 }

@@ -33,12 +33,16 @@ type Run struct {
 }
 
 // Describe selects the faults and power cuts that came before the failure, and writes the sentences. The caller must
-// have set the window and the deaths.
+// have set the window, the outage and the deaths.
 func (f *Facts) Describe(r Run) {
+	var before []Fault // those that began before things went wrong
 	for _, s := range r.Faults {
+		fault := Fault{s, r.playOf(s).Scene}
 		if f.isInTime(s.Start) {
-			f.Attack = r.playOf(s).Scene
-			f.Faults = append(f.Faults, Fault{s, f.Attack})
+			f.Faults = append(f.Faults, fault)
+		}
+		if onset := f.Onset(); onset == nil || s.Start <= onset.To {
+			before, f.Attack = append(before, fault), fault.Attack
 		}
 	}
 	cuts := slices.DeleteFunc(slices.Clone(r.PowerCuts), func(c diskloss.Cut) bool { return !f.isInTime(c.At) })
@@ -61,19 +65,21 @@ func (f *Facts) Describe(r Run) {
 		f.say("The description promises no consistency, so the store may allow this.")
 	}
 	f.say(f.describeDeaths(r.Verdict)...)
+	f.say(f.describeOutage())
+	f.say(f.describePowerCuts(cuts, core)...)
+	f.say(f.describeResent())
 	f.say(f.describeSharedTerm(r.Polls))
 	deposed := r.describeDeposed(f.Witness)
 	for i := 0; i < len(f.Operations) && deposed == ""; i++ {
 		deposed = r.describeDeposed(&f.Operations[i].Op)
 	}
 	f.say(deposed)
-	f.say(f.describePowerCuts(cuts, core)...)
 	if !r.NeedsBrokenOrder {
 		f.say(order)
 	}
-	f.say(f.describeAttacks(r)...)
-	if f.Attack == "" && f.Window != nil && (core == nil || len(core.Faults) == 0) { // the verdict may name none
-		f.say(f.describeLastFaults())
+	f.say(f.describeAttacks(r, before)...)
+	if f.Attack == "" && f.Onset() != nil && (core == nil || len(core.Faults) == 0) { // the verdict may name none
+		f.say(describeLastFaults(before))
 	}
 	f.say(f.describeEarlierViolation(r.Verdict))
 	if core != nil && core.Loss != nil && f.Window != nil {
@@ -117,23 +123,24 @@ func (r Run) playOf(s history.Span) Play {
 }
 
 // describeAttacks describes the last attack before the failure, and then the earlier ones that reach into its window.
-func (f *Facts) describeAttacks(r Run) (sentences []string) {
+func (f *Facts) describeAttacks(r Run, before []Fault) (sentences []string) {
+	onset := f.Onset()
 	var plays []Play
 	faults := map[Play][]string{}
-	for i, fault := range f.Faults {
+	for i, fault := range before {
 		p := r.playOf(fault.Span)
-		faults[p] = append(faults[p], fault.String())
-		isRecent := i == len(f.Faults)-1 || f.Window != nil && fault.Span.End >= f.Window.From
+		faults[p] = slices.Insert(faults[p], 0, fault.String()) // a short verdict may drop the end
+		isRecent := i == len(before)-1 || onset != nil && fault.Span.End >= onset.From
 		if p.Scene != "" && isRecent && !slices.Contains(plays, p) {
 			plays = append(plays, p)
 		}
 	}
 	which := "The last attack before the failure"
-	if f.Window == nil {
+	if onset == nil {
 		which = "The run's last attack"
 	}
 	for _, p := range slices.Backward(plays) {
-		sentences = append(sentences, fmt.Sprintf("%s was the scene %q. Its faults: %s.",
+		sentences = append(sentences, fmt.Sprintf("%s was the scene %q. Latest faults first: %s.",
 			which, p.Scene, strings.Join(faults[p], "; ")))
 		which = "An earlier attack"
 	}
@@ -146,20 +153,31 @@ func (f Fault) String() string {
 	const noticeable = 250 * time.Millisecond
 	at := violation.StruckAt(f.Span)
 	if f.Span.SeenAt-at > noticeable {
-		return fmt.Sprintf("%s between %s and %s", f.Span.Text, Seconds(f.Span.Start), Seconds(f.Span.SeenAt))
+		return fmt.Sprintf("%s began between %s and %s", f.Span.Text, Seconds(f.Span.Start), Seconds(f.Span.SeenAt))
 	}
 	return f.Span.Text + " at " + Seconds(at)
 }
 
-func (f *Facts) describeLastFaults() string {
-	if len(f.Faults) == 0 {
+func describeLastFaults(faults []Fault) string {
+	if len(faults) == 0 {
 		return ""
 	}
 	var last []string
-	for _, fault := range slices.Backward(f.Faults) {
+	for _, fault := range slices.Backward(faults) {
 		last = append(last, fault.String())
 	}
 	return "Faults before the failure, latest first: " + textfmt.JoinClauses(last, 3) + "."
+}
+
+// describeResent warns if a refused update took several requests, as after a redirect.
+func (f *Facts) describeResent() string {
+	for _, o := range f.Operations {
+		wasRefused := !o.Op.In.ReadOnly() && o.Op.Outcome != history.Unknown && !o.Op.Changed()
+		if wasRefused && len(o.Exchanges) > 1 && o.Op.In.Value == f.Witness.Out.Value {
+			return textfmt.Sentence(o.Op.Request() + " took several requests, so a node that it tried earlier may have applied it")
+		}
+	}
+	return ""
 }
 
 // describeEarlierViolation warns if the history was invalid before some of the listed faults began.
@@ -209,8 +227,8 @@ func (d Death) String() string {
 	return fmt.Sprintf("%s died after it logged this%s (%s, line %d):", d.Node, when, d.Log, d.Number)
 }
 
-// rankLoss returns 0 for a file that a dying node named, 2 for a text log or a file that is back, 3 for a file that was
-// never written, and 1 for any other.
+// rankLoss returns 0 for a file that a dying node named, 1 for a rename, 3 for a text log or a file that is back, 4 for a
+// file that was never written, and 2 for any other.
 func (f *Facts) rankLoss(l diskloss.Loss) int {
 	name := path.Base(l.Path)
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" /\\\"'`=:,;()[]", r) }
@@ -219,20 +237,28 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 			return 0
 		}
 	}
-	if l.TookNoData() {
+
+	switch {
+	case l.TookNoData():
+		return 4
+	case diskloss.IsTextLog(name) || l.Kind == diskloss.Removal:
 		return 3
-	}
-	if diskloss.IsTextLog(name) || l.Kind == diskloss.Removal {
+	case l.OldPath != "":
+		return 1
+	default:
 		return 2
 	}
-	return 1
 }
 
-// describePowerCuts describes the cuts that took something since the write. It orders them by their first loss, then
-// prefers the node that died or answered wrongly, and then the first cut since a lost write was last seen, or else the latest.
+// describePowerCuts describes the cuts that took something since the write, and then the earlier ones that undid a rename: a
+// node that returns to an old file, such as that of its vote, may lose a write much later.
+//
+// It orders the cuts by their first loss, then prefers the node that died or answered wrongly, and then the first cut since a
+// lost write was last seen, or else the latest.
 func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
+	isEarly := func(c diskloss.Cut) bool { return f.Write != nil && c.At < f.Write.Start }
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
-		if len(c.Losses) == 0 || f.Write != nil && c.At < f.Write.Start {
+		if len(c.Losses) == 0 || isEarly(c) && c.Losses[0].OldPath == "" {
 			return true
 		}
 		// A file without data may keep a node from starting, but it explains no wrong result.
@@ -246,6 +272,9 @@ func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sent
 	}
 	slices.SortStableFunc(cuts, func(a, b diskloss.Cut) int {
 		byTime := cmp.Compare(b.At, a.At)
+		if isEarly(a) != isEarly(b) {
+			return byTime
+		}
 		if core != nil && core.Loss != nil && min(a.At, b.At) >= core.Loss.Seen.Start {
 			byTime = -byTime
 		}

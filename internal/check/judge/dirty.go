@@ -49,7 +49,7 @@ func (h *History) ExplainDirtyReads(p checker.Property, object checker.Verdict, 
 		}
 		if shown != nil {
 			proof := *core
-			proof.Sentences, proof.Named = shown.Sentences, shown.Named
+			proof.Sentences, proof.Named, proof.Picture = shown.Sentences, shown.Named, nil
 			part.Evidence, part.Reason = &proof, proof.Sentences[0]
 			if !shown.Certain {
 				doubts = append(doubts, &proof)

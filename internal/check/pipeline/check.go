@@ -324,8 +324,9 @@ func explainDirtyReads(ctx context.Context, h *judge.History, p checker.Property
 func (p plan) addDetails(ctx context.Context, r *Result, property checker.Property, v checker.Verdict) (err error) {
 	ctx, release := judge.GuardMemory(ctx, p.Limits)
 	defer release()
-	r.addLines(ctx, v)
 	r.Ops.Illustrate(ctx, v)
+	r.addLines(ctx, v)
+	r.Notes = slices.Concat(r.Notes, noteKnossos(r, v))
 	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/check/converge"
+	"senkei/internal/check/violation"
 )
 
 // A recordingMistake is a common error in the way that users record histories, such as putting numbers in
@@ -140,4 +141,18 @@ func unquoteNumbers(h history.History) (history.History, bool) {
 		op.In.Value, op.In.Expect, op.Out.Value = number(op.In.Value), number(op.In.Expect), number(op.Out.Value)
 	}
 	return h, changed
+}
+
+// noteKnossos returns a note if the violation v in a Jepsen history rests on a read that Jepsen's own checker ignores.
+func noteKnossos(r *Result, v checker.Verdict) []string {
+	isOfJepsen := slices.Contains([]string{"edn", "jepsen-txt", "porcupine-etcd"}, r.Account.Format)
+	isNilRead := func(op history.Op) bool {
+		return op.In.F == history.Read && op.Outcome == history.OK && op.Out.Value == history.Absent
+	}
+	proof := violation.Listed(checker.CoreOf(v.Evidence))
+	if !isOfJepsen || r.Model != specs.Register.ID || !slices.ContainsFunc(proof, isNilRead) {
+		return nil
+	}
+	return []string{"Knossos may accept this history, because its register allows a read of nil in any state. " +
+		"Senkei takes nil to mean that the register was empty. If the read got no answer, record it as :fail."}
 }

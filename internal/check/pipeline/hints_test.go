@@ -78,3 +78,17 @@ func TestWeakerModelsShowNoEmptyKey(t *testing.T) {
 	r := checkText(t, operation("write", "1", "1")+operation("write", "2", "2")+operation("read", "null", "1"), Request{})
 	require.Contains(t, r.Consistency.Summary(), "from the register")
 }
+
+func TestAReadOfNilInAJepsenHistoryGetsANoteOnKnossos(t *testing.T) {
+	const start = `{:process 0, :type :invoke, :f :write, :value 3}
+		{:process 0, :type :ok, :f :write, :value 3}
+		{:process 0, :type :invoke, :f :read, :value nil}
+		{:process 0, :type :ok, :f :read, :value `
+	for text, want := range map[string]bool{
+		start + "nil}": true, start + "4}": false, operation("write", "3", "3") + operation("read", "null", "null"): false,
+	} {
+		r := checkText(t, text, Request{})
+		require.Equal(t, checker.Invalid, r.Verdict.Status)
+		require.Equal(t, want, strings.Contains(strings.Join(r.Notes, " "), "Knossos"), text)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"senkei/history/formats"
 	"senkei/history/txn"
 	"senkei/internal/check/judge"
+	"senkei/internal/check/violation"
 )
 
 // This file reads a history into an Input. A short history is loaded into memory. A long history is read as a
@@ -294,7 +295,7 @@ func (in *Input) addLines(ctx context.Context, v checker.Verdict) {
 		return
 	}
 	core.Lines = map[int]int{}
-	for _, op := range slices.Concat(core.Ops, core.Named, []history.Op{core.Culprit}) {
+	for _, op := range slices.Concat(core.Ops, core.Named, violation.Listed(core), []history.Op{core.Culprit}) {
 		if op.ID >= 0 && in.Ops.Origins[op.ID].InvokeLine > 0 {
 			core.Lines[op.ID] = in.Ops.Origins[op.ID].InvokeLine
 		}
@@ -314,7 +315,7 @@ func FindLines(ctx context.Context, path string, o formats.Options, v checker.Ve
 	}
 	lines, err := judge.RunWithContext(ctx, func() (map[int]int, error) {
 		o.Context, o.Read, o.Lines = ctx, nil, map[int]int{core.Culprit.ID: 0}
-		for _, op := range slices.Concat(core.Ops, core.Named) {
+		for _, op := range slices.Concat(core.Ops, core.Named, violation.Listed(core)) {
 			o.Lines[op.ID] = 0
 		}
 		o.Each = func(*history.Op) error { return nil }

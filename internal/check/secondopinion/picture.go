@@ -7,10 +7,12 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/porcupine"
 	"senkei/checker/model"
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/check/changes"
+	"senkei/internal/check/violation"
 )
 
 // Painter writes Porcupine's picture of the operations of one key, as an HTML page.
@@ -18,11 +20,14 @@ type Painter func(ctx context.Context, h history.History, lim checker.Limits, w 
 
 // drawable is implemented by the properties of package linearizable.
 type drawable interface {
-	DrawWithPorcupine(ctx context.Context, key string, h history.History, lim checker.Limits, w io.Writer) error
+	DrawWithPorcupine(
+		ctx context.Context, key string, h history.History, v porcupine.Violation, lim checker.Limits, w io.Writer,
+	) error
 }
 
-// PainterOf returns the painter of a key that is checked for p, or nil if Porcupine cannot check p.
-func PainterOf(p checker.Property, key string) Painter {
+// PainterOf returns the painter of a violation of p, or nil if Porcupine cannot check p. Beside the operations that it
+// is given, it draws the related ones on the same key.
+func PainterOf(p checker.Property, core *checker.Core, related []history.Op) Painter {
 	if _, ok := p.(changes.Registers); ok {
 		p = specs.KV.Property
 	}
@@ -32,8 +37,17 @@ func PainterOf(p checker.Property, key string) Painter {
 	}
 
 	return func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error {
-		h.Ops = withoutWatches(h.Ops)
-		return d.DrawWithPorcupine(ctx, key, h, lim, w)
+		h.Ops = model.Relevant(withoutWatches(h.Ops))
+
+		v := porcupine.Violation{Headline: core.Sentences[0], Culprit: violation.Shown(core).Culprit.ID}
+		for _, op := range withoutWatches(related) {
+			isSame := func(drawn history.Op) bool { return drawn.ID == op.ID }
+			isDrawn := slices.ContainsFunc(h.Ops, isSame) || slices.ContainsFunc(v.Context, isSame)
+			if op.In.Key == core.Key && !isDrawn {
+				v.Context = append(v.Context, op)
+			}
+		}
+		return d.DrawWithPorcupine(ctx, core.Key, h, v, lim, w)
 	}
 }
 
@@ -48,15 +62,19 @@ func Proof(core *checker.Core) []history.Op {
 		return nil
 	}
 
-	proof := slices.Clone(core.Ops)
-	slices.SortFunc(proof, func(a, b history.Op) int { return a.Invoke - b.Invoke })
-	return proof
+	// The picture has the final outcomes. But it may also have operations whose writes the proof lacks, and Porcupine
+	// would blame those.
+	shown := violation.Shown(core)
+	return slices.DeleteFunc(slices.Clone(shown.Ops), func(op history.Op) bool {
+		isSame := func(other history.Op) bool { return other.ID == op.ID }
+		return shown.Culprit.ID == core.Culprit.ID && !slices.ContainsFunc(core.Ops, isSame)
+	})
 }
 
 // Prefix returns the operations of a key as they were known when the violation became visible, for a picture that ends
 // there. It returns nil if they are too many.
 func Prefix(ops []history.Op, core *checker.Core) []history.Op {
-	prefix := model.Relevant(minimize.Prefix(ops, core.Culprit))
+	prefix := model.Relevant(minimize.Prefix(ops, violation.Shown(core).Culprit))
 	if len(prefix) > excerptOpsMax {
 		return nil
 	}

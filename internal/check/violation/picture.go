@@ -31,8 +31,12 @@ func Shown(c *checker.Core) *checker.Core {
 	}
 
 	// The order and the selection of parts describe the proof.
-	if c.Loss != nil || shown.Picture.Separate {
-		shown.Order, shown.State, shown.Refused, shown.Parts = nil, "", nil, nil
+	isOtherViolation := c.Loss != nil || shown.Picture.Separate
+	if isOtherViolation {
+		shown.Parts = nil
+	}
+	if isOtherViolation || shown.Culprit.ID != c.Culprit.ID {
+		shown.Order, shown.State, shown.Refused = nil, "", nil
 	}
 	if c.Loss != nil {
 		if in := c.Loss.Write.In; in.F == history.Add || in.F == history.Append || in.F == history.Enqueue {
@@ -40,6 +44,29 @@ func Shown(c *checker.Core) *checker.Core {
 		}
 	}
 	return &shown
+}
+
+// Listed returns all operations that are shown of c, which may be nil. The most important come first, so that a list
+// with too little room can drop the last: the culprit, those that the explanation names, those that the model refused,
+// and then the latest.
+func Listed(c *checker.Core) []history.Op {
+	if c == nil {
+		return nil
+	}
+	shown := Shown(c)
+
+	rank := map[int]int{}
+	for _, r := range shown.Refused {
+		rank[r.Op.ID] = 1
+	}
+	for _, op := range slices.Concat(shown.Named, shown.Picture.Origins) {
+		rank[op.ID] = 2
+	}
+	rank[shown.Culprit.ID] = 3
+
+	ops := slices.Concat(shown.Ops, shown.Picture.Origins)
+	slices.SortStableFunc(ops, func(a, b history.Op) int { return cmp.Or(rank[b.ID]-rank[a.ID], b.Invoke-a.Invoke) })
+	return ops
 }
 
 // OfSessions returns the evidence that ops break a model of sessions, such as causal consistency, for the given reason.
@@ -98,7 +125,7 @@ func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) 
 		}
 	}
 
-	restoreOutcomes(p, recorded)
+	restoreOutcomes(p, recorded, shown.Parts)
 	if len(c.Cast) == 0 { // the picture of transactions has a row only for each of the cast
 		addNamedWrites(p, c.Sentences[0], recorded)
 		addOrigins(p, recorded)
@@ -107,9 +134,9 @@ func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) 
 	return p
 }
 
-// restoreOutcomes gives back their outcomes to the operations that a check made optional, although they had ended before
-// the violation.
-func restoreOutcomes(p *checker.Picture, recorded []history.Op) {
+// restoreOutcomes gives their final outcomes to the operations that were open when the proof ended, or that a check made
+// optional. A transaction stays cut down to the given parts.
+func restoreOutcomes(p *checker.Picture, recorded []history.Op, parts []string) {
 	optional := map[int]int{} // from an ID to an index in p.Ops
 	for i, op := range p.Ops {
 		if op.Outcome == history.Unknown {
@@ -117,8 +144,13 @@ func restoreOutcomes(p *checker.Picture, recorded []history.Op) {
 		}
 	}
 	for i := range recorded {
-		if at, ok := optional[recorded[i].ID]; ok && recorded[i].Complete < p.Culprit.Complete {
-			p.Ops[at] = recorded[i]
+		at, ok := optional[recorded[i].ID]
+		if !ok {
+			continue
+		}
+		p.Ops[at] = recorded[i]
+		if recorded[i].In.F == history.Txn {
+			p.Ops[at], _ = recorded[i].Within(parts)
 		}
 	}
 }

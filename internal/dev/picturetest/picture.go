@@ -27,31 +27,20 @@ func (p *page) checkRows() (problems []string) {
 		}
 		p.rows[i].op = p.history.Ops[at]
 	}
-
-	red, hasRed := p.red()
-	for _, r := range p.rows {
-		if hasRed && !r.hasOutcome() && r.op.Complete < red.Complete {
-			problems = append(problems, fmt.Sprintf("%q had ended before the violation", r.label))
-		}
-	}
 	return problems
 }
 
-// hasOutcome reports whether the row states an outcome. A proof ends at the violation, and knows no later ones.
-func (r row) hasOutcome() bool {
-	return !strings.HasPrefix(r.outcome, "unknown") && !strings.HasPrefix(r.outcome, "open")
-}
+// hasOutcome reports whether the row states an outcome.
+func (r row) hasOutcome() bool { return !strings.HasPrefix(r.outcome, "unknown") }
 
 var selectionPattern = regexp.MustCompile(`→ ([\d,]+) elements?(?:, with (.*?))?(?:, without (.*))?$`)
 
-// describes reports whether op has the row's client, outcome, arguments and result.
+// describes reports whether op has the row's client, final outcome, arguments and result.
 func (r row) describes(op history.Op) bool {
-	if r.who != op.Who()+op.On() {
+	if r.who != op.Who()+op.On() || r.hasOutcome() == (op.Outcome == history.Unknown) {
 		return false
 	}
-	if !r.hasOutcome() {
-		op.Outcome = history.Unknown
-	} else if !isStamp(r.to, op.End) || (r.outcome == "ok") != (op.Outcome == history.OK) {
+	if r.hasOutcome() && (!isStamp(r.to, op.End) || (r.outcome == "ok") != (op.Outcome == history.OK)) {
 		return false
 	}
 

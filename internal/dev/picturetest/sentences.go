@@ -180,6 +180,10 @@ func (p *page) isLoss(m []string) bool {
 		return true
 	}
 
+	if seen := mentions[1]; len(mentions) == 3 && seen.verb == "found" && seen.value != write.In.Value.String() {
+		return false // the write had been replaced by then
+	}
+
 	lastReads := map[history.NodeID]history.Op{}
 	for _, op := range p.history.Ops {
 		isLater := op.Invoke >= red.Invoke && op.Looked() && op.In.F != history.Watch

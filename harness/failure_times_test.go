@@ -1,0 +1,61 @@
+package harness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/expect"
+	"senkei/history"
+	"senkei/internal/check/facts"
+)
+
+func TestASlowStartOrEndDoesNotHideThatTheClientsStoppedEarly(t *testing.T) {
+	whole := Test{Time: Duration(time.Minute), Started: time.Unix(1, 0), Began: time.Unix(100, 0), Ended: time.Unix(170, 0)}
+	for name, change := range map[string]func(*Test){
+		"a violation":  func(t *Test) { t.FailFast = true },
+		"an interrupt": func(t *Test) { t.Interrupted, t.Runtime = true, Virtual },
+		"an error":     func(t *Test) { t.Ended = time.Unix(107, 0) },
+	} {
+		stopped := whole
+		change(&stopped)
+		require.True(t, stopped.endedEarly(), name)
+	}
+
+	whole.FailFast, whole.Healed = true, whole.Time
+	require.False(t, whole.endedEarly())
+}
+
+func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
+	const s = time.Second
+	faults := []history.Span{
+		{Kind: "kill", Targets: `["n1","n2","unpolled"]`, From: 1, Start: 2 * s, End: 3 * s},
+		{Kind: "pause", Targets: `["n1"]`, From: 2, Start: 10 * s, End: 11 * s},
+		{Kind: "kill", Targets: `["n2"]`, From: 3, Start: 12 * s, End: 13 * s},
+	}
+	h := history.History{Ops: []history.Op{
+		{Node: "n2", Outcome: history.OK, Start: s, End: s},
+		{Node: "n2", Outcome: history.Failed, Start: 4 * s, End: 4 * s},
+		{Node: "n2", Outcome: history.OK, Start: 8 * s, End: 9 * s},
+	}}
+	polls := []expect.Observation{{Asked: 5 * s, Told: 5 * s, Status: cluster.Status{Node: "n1"}}}
+
+	test := Test{Nodes: []history.NodeID{"n1", "n2", "unpolled"}}
+	require.Equal(t, map[int]time.Duration{1: 9 * s, 3: 20 * s}, test.restartTimes(faults, h.ByKey(), polls, 20*s))
+}
+
+func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {
+	const s = time.Second
+	j := runJudge{test: Test{BrokenAt: Duration(13 * s)}}
+	for name, f := range map[string]*Facts{
+		"an invariant": {Window: j.windowOf(t.Context(), checker.Verdict{Kind: brokenInvariant}, nil, nil)},
+		"an outage":    {Outage: &facts.Window{From: 13 * s, To: 14 * s}},
+	} {
+		from, to := excerptPeriod(f, []history.Span{{Start: s}, {Start: 12 * s}, {Start: 60 * s}}, 90*s)
+		require.Equal(t, 12*s-excerptLead, from, name)
+		require.Less(t, to, 20*s, name)
+	}
+}
