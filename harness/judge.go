@@ -250,8 +250,8 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	if r.Porcupine = j.result.Porcupine; r.Porcupine != nil {
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
-	r.Observed, r.Missed, r.Situations = t.Observed, t.Missed, t.Situations
-	for _, kind := range t.Unanswered { // so that neither a summary nor the proof of a fix takes it for tested
+	r.Observed, r.Missed, r.Fired, r.Situations = t.Observed, t.Missed, t.Fired, t.Situations
+	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)

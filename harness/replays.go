@@ -21,6 +21,9 @@ type Replays struct {
 	Other int `json:"other,omitempty"`
 	// Undecided counts further replays, which had no verdict.
 	Undecided int `json:"undecided,omitempty"`
+	// Fired says how often each step took effect in the Tries. For example, "1.1=10 1.2=7" says that step 1 did so ten
+	// times, and its second repetition seven times. Earlier releases left it empty.
+	Fired string `json:"fired,omitempty"`
 	// Build identifies the store on which all of them ran, and LastSeed is the highest of their seeds. Both may be unset.
 	Build    string `json:"build,omitempty"`
 	LastSeed uint64 `json:"last_seed,omitempty"`

@@ -35,6 +35,8 @@ type Result struct {
 	Faults     map[string]int `json:"faults"` // number of faults applied, by kind
 	// The schedule steps that were not applied, each with the reason.
 	Missed []string `json:"missed,omitempty"`
+	// Fired is [Test.Fired].
+	Fired []int `json:"-"`
 	// Situations says which of the situations that Raft has rules for were seen; see Test.Situations.
 	Situations []report.Situation `json:"situations,omitempty"`
 	// The number of leader changes. The first election does not count.

@@ -46,6 +46,7 @@ func (t Test) Settings() Test {
 	t.OrderTrial = nil
 	t.Outages = nil
 	t.Missed = nil
+	t.Fired = nil
 	t.PartialFaults = nil
 	t.Kept = nil
 	t.Observed = Observed{}

@@ -252,6 +252,8 @@ type Test struct {
 	Symptoms []string `json:"symptoms,omitempty"`
 	// Missed lists the schedule steps that were not applied, each with the reason.
 	Missed []string `json:"missed,omitempty"`
+	// Fired has the number of a schedule step, from 1, for each time that it took effect as planned.
+	Fired []int `json:"fired,omitempty"`
 	// If a simulation violated an invariant, this field describes the violation.
 	Broken string `json:"broken,omitempty"`
 	// These fields hold the facts that Broken describes: the invariant's name, what violated it, and when. They are

@@ -142,7 +142,9 @@ func (f *replayFlags) runTrial(
 	return trial.Run(cmd.Context(), limits, func(r *proof.Result) {
 		n := len(r.Tries)
 		position := strconv.Itoa(n)
-		if limits.Count > 0 {
+		if tried := len(r.Places); tried > 0 {
+			position = fmt.Sprintf("%d, at %s", n+tried, r.Places[tried-1].Place)
+		} else if limits.Count > 0 {
 			left := textfmt.EstimateTimeLeft(time.Since(began), float64(n), float64(limits.Count))
 			position += fmt.Sprintf(" of %d%s", limits.Count, textfmt.TimeLeftClause(left))
 		}
@@ -193,6 +195,8 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 		v.add(rankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
 	case verdict.Status == checker.Unknown && r.MayHideFailure():
 		v.add(rankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
+	case verdict.Status == checker.Unknown && r.LacksAttack():
+		v.add(rankEssential, "If the change has renamed or removed what a step waits for, adapt the schedule, and sweep with it again.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")

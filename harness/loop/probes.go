@@ -179,6 +179,10 @@ func (inj *Injector) Vanished() []string { return inj.vanished }
 // Missed describes the steps whose faults could not be injected, with the reasons.
 func (inj *Injector) Missed() []string { return inj.missed }
 
+// Fired returns the number of a step for each time that its fault took effect. It leaves out the faults that missed their
+// crash point or their function, and the requests that got no answer.
+func (inj *Injector) Fired() []int { return inj.fired }
+
 func (inj *Injector) recordMiss(s *step, why error) { inj.recordPartialMiss(s, nil, why) }
 
 // recordPartialMiss notes that the step's fault was not injected, except for part, which may be nil.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -213,4 +214,7 @@ func (inj *Injector) noteIdleStall(s *step) {
 	}
 	inj.recordMiss(s, fmt.Errorf("no target reached the function meanwhile; %s", functionAdvice))
 	s.missedPoint = true
+	if i := slices.Index(inj.fired, s.id); i >= 0 {
+		inj.fired = slices.Delete(inj.fired, i, i+1)
+	}
 }

@@ -93,7 +93,7 @@ func (t *Trial) sample(ctx context.Context, specs []experiment.Spec) (tries []Tr
 			return err
 		}
 
-		try := newTry(run, t.Target).requiringFaults(run)
+		try := newTry(run, t.Target)
 		tries = append(tries, try)
 		t.SampleCount++
 

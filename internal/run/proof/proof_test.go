@@ -17,11 +17,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
-	"senkei/nemesis"
 )
 
 type outcome = experimenttest.Outcome
@@ -315,17 +313,6 @@ func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {
 	}{{Limits{First: 1, Last: 10}, 9}, {Limits{First: 5, Last: 8}, 9}, {Limits{Count: 5}, 14}, {Limits{First: 1, Last: 20}, 19}} {
 		trial.Before = run(t, trial, step.limits, same).Before
 		require.Equal(t, step.tries, trial.Before.Tries)
-	}
-}
-
-func TestAPassWithoutItsFaultsProvesNothing(t *testing.T) {
-	all := nemesis.Targets{Spec: nemesis.All}
-	for want, fault := range map[tally.Outcome]nemesis.Fault{
-		tally.Passed: nemesis.Kill{Targets: all}, tally.Starved: nemesis.Power{Targets: all},
-	} {
-		r := &experiment.Run{Spec: experiment.Spec{Faults: nemesis.Schedule{{Fault: fault}}}, Result: pass.Result}
-		r.Result.Faults = map[string]int{"kill": 1}
-		require.Equal(t, want, newTry(r, target).requiringFaults(r).Outcome)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
+	"senkei/nemesis"
 )
 
 // Result is the outcome of a [Trial]. Its JSON is part of the output of "senkei replay --json".
@@ -18,6 +19,7 @@ type Result struct {
 	Tries       []Try `json:"tries"`
 	Repeat      *Try  `json:"recorded_seed,omitempty"`
 	Samples     []Try `json:"scenario_samples,omitempty"`
+	Places      []Try `json:"places,omitempty"` // not part of the rate; see places.go
 	Interrupted bool  `json:"interrupted,omitempty"`
 	// IsMeasurement is set if there was no other build to compare with. Before is then the new baseline.
 	IsMeasurement bool            `json:"measurement"`
@@ -27,11 +29,14 @@ type Result struct {
 
 	failure        string
 	isFailingBuild bool
+	faults         nemesis.Schedule
+	fired          firings // in the tries that Now.Tries counts
+	untriedPlaces  string  // a sentence, if Places is incomplete
 }
 
-// all returns the tries and the samples, and last the try of the recorded seed unless that passed.
+// all returns the tries, the samples and the places, and last the try of the recorded seed unless that passed.
 func (r *Result) all() []Try {
-	all := slices.Concat(r.Tries, r.Samples)
+	all := slices.Concat(r.Tries, r.Samples, r.Places)
 	if r.Repeat != nil && r.Repeat.Outcome != tally.Passed {
 		all = append(all, *r.Repeat)
 	}
@@ -110,8 +115,11 @@ func (r *Result) doubt() string {
 		return "The replay was interrupted."
 	case undecided > 0:
 		return textfmt.Count(undecided, "run") + " stayed undecided."
+	case r.LacksAttack():
+		return cmp.Or(r.untriedPlaces, r.missingStep())
 	case r.Starves():
-		return "Too many runs tested too little: the store hardly served, or the faults did not apply."
+		return strings.TrimSpace("Too many runs tested too little: the store hardly served, or the faults did not apply. " +
+			r.missingStep())
 	case r.isFailingBuild:
 		return "This is the build that failed."
 	case r.IsMeasurement:
@@ -124,6 +132,11 @@ func (r *Result) doubt() string {
 		return "More runs than before tested too little or failed in a known way, and they may hide the failure."
 	}
 	return ""
+}
+
+// LacksAttack reports whether there were enough passes for a confirmation, but they did not repeat the baseline's attack.
+func (r *Result) LacksAttack() bool {
+	return cmp.Or(r.untriedPlaces, r.missingStep()) != "" && r.Now.Tries >= r.PassesNeeded()
 }
 
 // PassesNeeded returns how many passes confirm a fix against the baseline.
@@ -162,9 +175,12 @@ func (r *Result) String() string {
 			r.Before.Found, r.Before.Total(), failed, r.Now.Found, r.Now.Total(), r.Now.Breakdown())
 	}
 
-	if r.Repeat != nil && r.Repeat.CameBack && r.Now.Found == 0 {
+	switch relapse := slices.IndexFunc(r.Places, func(t Try) bool { return t.CameBack }); {
+	case relapse >= 0:
+		text += fmt.Sprintf(" But it comes back with the fault at %s.", r.Places[relapse].Place)
+	case r.Repeat != nil && r.Repeat.CameBack && r.Now.Found == 0:
 		text += " But the recorded seed still fails."
-	} else if r.isComparison() && r.Now.Tries > 0 {
+	case r.isComparison() && r.Now.Tries > 0 && !r.LacksAttack():
 		text += fmt.Sprintf(" A rate of up to %s is not ruled out, at %.0f%% confidence. The chance that this is luck is %s.",
 			formatRate(r.RateBound()), 100*boundConfidence, formatChance(r.Luck()))
 	}
@@ -206,7 +222,8 @@ func (r *Result) OtherFailures() []string {
 		tries = "of the recorded operations"
 	}
 
-	lines := slices.Concat(r.otherFailuresOf(r.Tries, tries), r.otherFailuresOf(r.Samples, "that chose the scenario"))
+	lines := slices.Concat(r.otherFailuresOf(r.Tries, tries), r.otherFailuresOf(r.Samples, "that chose the scenario"),
+		r.otherFailuresOf(r.Places, "at other places in a function"))
 	if r.Repeat != nil {
 		lines = append(lines, r.otherFailuresOf([]Try{*r.Repeat}, "on the recorded seed")...)
 	}

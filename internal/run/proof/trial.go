@@ -3,7 +3,7 @@
 // Any change may give a run another course, so one pass proves nothing. A [Trial] therefore plays the failure's
 // scenario many times. On the failing build it measures a rate, the baseline. On another build it confirms a fix if no
 // try fails, and the baseline makes that unlikely to be luck. A try that starves or fails in a known way is no pass, and may
-// hide the failure; see hiddenTries.
+// hide the failure; see hiddenTries. The passes must also have met the same attack; see firings.go and places.go.
 package proof
 
 import (
@@ -93,7 +93,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
-		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild,
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, fired: firings{},
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.
@@ -121,6 +121,9 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 		},
 	})
 	slices.SortStableFunc(r.Tries, func(a, b Try) int { return cmp.Compare(a.Seed, b.Seed) })
+	if err == nil {
+		err = p.tryPlaces(ctx, progress)
+	}
 
 	switch {
 	case ctx.Err() != nil:
@@ -131,6 +134,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 		r.Warnings = append(r.Warnings, "The replay ended early: "+err.Error())
 	}
 
+	r.Now.Fired = r.fired.String()
 	r.Now.Build = t.Build
 	r.Now.LastSeed = p.nextSeed - 1
 	if r.IsMeasurement && !t.Target.IsZero() && t.SaveBaseline != nil {
@@ -190,11 +194,23 @@ func (p *player) play(ctx context.Context, seed uint64) (*experiment.Run, error)
 	return p.Loop.Runner.Run(ctx, p.Spec.WithSeed(seed), experiment.Silent{})
 }
 
-// count adds a run to the result, even if it cannot be kept. It keeps the first run of each kind that does not pass.
+// count adds a run to the result, even if it cannot be kept.
 func (p *player) count(ctx context.Context, run *experiment.Run) error {
 	defer run.Discard()
+	try, err := p.classify(ctx, run)
+
+	p.result.Tries = append(p.result.Tries, try)
+	try.addTo(&p.result.Now)
+	if try.CameBack || try.Outcome == tally.Passed {
+		p.result.fired.add(p.Spec.Faults, run.Result.Fired)
+	}
+	return err
+}
+
+// classify returns the try of a run, even with an error. It keeps the first run of each kind that does not pass.
+func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error) {
 	err := p.Loop.KeepIfCrossCheckFailed(ctx, run)
-	try := newTry(run, p.Target).requiringFaults(run)
+	try := newTry(run, p.Target)
 
 	kind := tryKind{try.Outcome, try.Signature}
 	if err == nil && try.Outcome != tally.Passed && !slices.Contains(p.examples, kind) {
@@ -204,10 +220,7 @@ func (p *player) count(ctx context.Context, run *experiment.Run) error {
 			try.Dir = run.Dir
 		}
 	}
-
-	p.result.Tries = append(p.result.Tries, try)
-	try.addTo(&p.result.Now)
-	return err
+	return try, err
 }
 
 // triesLeft returns how many more tries the result needs at least.
@@ -234,6 +247,9 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 
 	passes := max(triesMin, passesNeeded(t.Before, luckWanted))
 	tries := triesNeeded(t.Before, luckWanted)
+	if r.Now.Tries >= passes && r.missingStep() != "" {
+		return 3*passes - r.Now.Tries // the step may merely be rare
+	}
 	if r.Now.Found == 0 && r.MayHideFailure() {
 		passes *= 2 // the rise may be chance, which more tries would show
 		tries *= 2
@@ -249,6 +265,11 @@ func (t Trial) newBaseline(now harness.Replays, first uint64) harness.Replays {
 	case !t.isBuildOfBaseline():
 		return now
 	case first > t.Before.LastSeed:
+		fired := firingsOf(now, t.Spec.Faults)
+		for k, count := range firingsOf(t.Before, t.Spec.Faults) {
+			fired[k] += count
+		}
+		now.Fired = fired.String()
 		now.Tries += t.Before.Tries
 		now.Found += t.Before.Found
 		now.Starved += t.Before.Starved

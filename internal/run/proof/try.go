@@ -19,6 +19,8 @@ type Try struct {
 	CameBack  bool   `json:"came_back"`
 	// IsKnown is set if the try has only other failures, all of them known. It then counts neither way.
 	IsKnown bool `json:"known,omitempty"`
+	// Place is set if a step was moved within its function, as in "operation 4 of store.Compact".
+	Place string `json:"place,omitempty"`
 
 	Outcome tally.Outcome `json:"-"`
 
@@ -68,32 +70,6 @@ func newTry(run *experiment.Run, target experiment.Target) Try {
 		}
 	}
 	return try
-}
-
-// requiringFaults turns a pass into a starved try if its run got no fault of one of the planned kinds, or missed many of
-// its steps. Such a run does not test the scenario.
-func (t Try) requiringFaults(run *experiment.Run) Try {
-	if t.Outcome != tally.Passed {
-		return t
-	}
-	starved := func(reason string) Try {
-		t.Status = checker.Unknown
-		t.Outcome = tally.Starved
-		t.Reason = reason
-		return t
-	}
-
-	applied := 0
-	for _, kind := range run.Spec.Faults.Kinds() {
-		if run.Result.Faults[kind] == 0 {
-			return starved("no fault of the kind " + kind + " took effect")
-		}
-		applied += run.Result.Faults[kind]
-	}
-	if missed := run.Result.Missed; 2*len(missed) > applied {
-		return starved("the run skipped " + missed[0])
-	}
-	return t
 }
 
 // addTo counts the try under its outcome.

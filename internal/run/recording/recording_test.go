@@ -159,3 +159,18 @@ func TestAReplayTakesTheTimeToRecoverFromThePresentDescription(t *testing.T) {
 		require.Equal(t, harness.Duration(want), timeToRecover(recorded, sys))
 	}
 }
+
+func TestVariablesMayNotWeakenThePromise(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "system.yaml")
+	text := strings.Replace(description, "linearizable}", `linearizable, crash: "{{.Vars.crash}}"}`, 1)
+	require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, text+"vars: {crash: keeps-acknowledged}\n", "kv"), 0o644))
+	dir := saveRun(t, t.TempDir(), harness.Test{System: path})
+
+	for crash, isRefused := range map[string]bool{"keeps-nothing": true, "keeps-acknowledged": false, "keeps-all": false} {
+		r, err := Open(dir, runsetup.Options{Test: harness.Test{Set: []string{"crash=" + crash}}})
+		require.NoError(t, err)
+		sys, err := r.Setup.ResolveSystem(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, isRefused, r.CheckPromise(t.Context(), sys) != nil, crash)
+	}
+}

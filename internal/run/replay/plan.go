@@ -8,6 +8,7 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/recording"
+	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -15,6 +16,7 @@ import (
 // that run it. Only [Session.Trial] applies to such a session.
 func OpenPlan(r *recording.Recording, failed simulation.Failure, w workloads.Workload, o simulation.Options) *Session {
 	spec := experiment.Spec{Test: harness.Test{Runtime: harness.Simulated, Seed: failed.Plan.Seed}}
+	spec.Faults = nemesis.Schedule(failed.Plan.Faults)
 	return &Session{
 		Recording: r,
 		Recorded:  &experiment.Run{Spec: spec, Dir: r.Dir, Digest: failed.Hash},
@@ -33,7 +35,12 @@ type planRunner struct {
 func (p planRunner) Run(_ context.Context, spec experiment.Spec, _ experiment.Observer) (*experiment.Run, error) {
 	p.plan.Seed = spec.Test.Seed
 	outcome := simulation.Run(p.plan, p.workload, p.options)
-	return &experiment.Run{Spec: spec, Result: resultOfPlan(p.plan, outcome), Digest: simulation.FormatHash(outcome.Hash)}, nil
+
+	result := resultOfPlan(p.plan, outcome)
+	for _, fault := range outcome.History.Faults {
+		result.Fired = append(result.Fired, fault.ID)
+	}
+	return &experiment.Run{Spec: spec, Result: result, Digest: simulation.FormatHash(outcome.Hash)}, nil
 }
 
 func (planRunner) Keep(context.Context, *experiment.Run) error { return nil }
@@ -48,8 +55,6 @@ func resultOfPlan(p simulation.Plan, o simulation.Outcome) harness.Result {
 	case o.Class != "":
 		verdict.Status = checker.Invalid
 		return harness.Result{Checks: verdict, Failures: o.Failures()}
-	case 2*o.Counts.GivenUp > len(p.Faults):
-		verdict = checker.Verdict{Kind: checker.ThinEvidence, Reason: "most faults could not be injected"}
 	case len(p.Operations) > 0 && o.Counts.OK == 0:
 		verdict = checker.Verdict{Kind: checker.ThinEvidence, Reason: "no operation succeeded"}
 	default:

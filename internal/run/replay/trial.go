@@ -50,6 +50,10 @@ type TrialOptions struct {
 // Trial returns the trial that plays the recorded failure many times. For a simulated run or a plan, it first repeats
 // the recorded seed.
 func (s *Session) Trial(ctx context.Context, o TrialOptions) (*proof.Trial, error) {
+	if err := s.Recording.CheckPromise(ctx, s.system); err != nil {
+		return nil, err
+	}
+
 	s.SetBudget(o.Budget)
 	t := &proof.Trial{Loop: s.Loop, Target: s.Recording.Target()}
 

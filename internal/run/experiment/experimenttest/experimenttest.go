@@ -86,9 +86,10 @@ func (f *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 	run := &experiment.Run{Spec: spec, Result: outcome.Result}
 	if run.Result.Faults == nil && len(spec.Faults) > 0 {
 		run.Result.Faults = map[string]int{}
-		for _, step := range spec.Faults {
+		for i, step := range spec.Faults {
 			if step.Fault != nil {
 				run.Result.Faults[step.Fault.Kind()]++
+				run.Result.Fired = append(run.Result.Fired, i+1)
 			}
 		}
 	}

@@ -1,0 +1,99 @@
+package proof
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/internal/run/experiment"
+	"senkei/nemesis"
+)
+
+var killEveryNode = nemesis.Kill{Targets: nemesis.Targets{Spec: nemesis.All}}
+
+// withSteps returns o as the outcome of a run in which only the given steps fired.
+func withSteps(o outcome, steps ...int) outcome {
+	o.Edit = func(r *experiment.Run) { r.Result.Fired = steps }
+	return o
+}
+
+func TestEveryStepThatFiredMustFireAgain(t *testing.T) {
+	spec := experiment.Spec{Faults: nemesis.Schedule{
+		{Fault: killEveryNode, Times: 2, Every: time.Second},
+		{Fault: killEveryNode, After: nemesis.Events{nemesis.Logged("rewriting")}},
+	}}
+	always, atTimes := []outcome{same, withSteps(same, 1, 1, 2)}, []outcome{withSteps(pass, 1), withSteps(pass, 1), same}
+
+	for name, c := range map[string]struct {
+		before, now []outcome
+		isOldFile   bool
+		missing     string
+	}{
+		"all fire":                  {always, []outcome{withSteps(pass, 1, 1, 2)}, false, ""},
+		"a step is gone":            {always, []outcome{withSteps(pass, 1, 1)}, false, "step 2 (kill all, after log rewriting)"},
+		"a repetition is gone":      {always, []outcome{withSteps(pass, 1, 2)}, false, "repetition 2 of the scenario's step 1"},
+		"a rare step stays rare":    {atTimes, []outcome{withSteps(pass, 1), withSteps(pass, 1), pass}, false, ""},
+		"a rare step is gone":       {atTimes, []outcome{withSteps(pass, 1)}, false, "step 2"},
+		"a step never fired":        {[]outcome{withSteps(same, 1)}, []outcome{withSteps(pass, 1)}, false, ""},
+		"no step ever fired":        {[]outcome{withSteps(same)}, []outcome{withSteps(pass)}, false, ""},
+		"an old file's steps fire":  {always, []outcome{pass}, true, ""},
+		"an old file's step is not": {always, []outcome{withSteps(pass, 1, 1)}, true, "step 2"},
+	} {
+		before := run(t, Trial{Spec: spec, IsFailingBuild: true}, Limits{}, c.before...).Before
+		if c.isOldFile {
+			before.Fired = ""
+		}
+		v := run(t, Trial{Spec: spec, Before: before}, Limits{}, c.now...).Verdict()
+		assert.Equal(t, c.missing == "", v.Status == checker.Valid, name)
+		assert.Contains(t, v.Reason, c.missing, name)
+	}
+}
+
+// trialInFunction returns a trial whose step waits for operation 3 of a function. On the trial's build, the function
+// has so many operations, and a fault at the fatal one fails on every other seed.
+func trialInFunction(operations, fatal int) Trial {
+	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.InFunction("save", 3)}}
+	store := func(spec experiment.Spec) outcome {
+		o := pass
+		if _, count, _ := spec.Faults[0].After[0].Function(); count > operations {
+			o = withSteps(undecided)
+		} else if count == fatal && spec.Test.Seed%2 == 0 {
+			o = same
+		}
+		o.Takes = time.Second
+		return o
+	}
+	return Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: harness.Replays{Tries: 20, Found: 10}, Loop: loopOn(store)}
+}
+
+func TestAStepInAFunctionTriesAllItsPlaces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, fatal := range []int{1, 4, 30} {
+			r := run(t, trialInFunction(30, fatal), Limits{})
+			require.Equal(t, checker.Invalid, r.Verdict().Status)
+			require.Contains(t, r.String(), fmt.Sprintf("operation %d of save", fatal))
+		}
+
+		for operations, warnings := range map[int]int{30: 0, 1000: 1} {
+			r := run(t, trialInFunction(operations, 0), Limits{})
+			require.Equal(t, checker.Valid, r.Verdict().Status)
+			require.Len(t, r.Warnings, warnings)
+		}
+	})
+}
+
+func TestUntriedPlacesConfirmNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		trial := trialInFunction(30, 30)
+		trial.Loop.Deadline = time.Now().Add(time.Minute)
+		v := run(t, trial, Limits{}).Verdict()
+		require.Equal(t, checker.Unknown, v.Status)
+		require.Contains(t, v.Reason, "The budget ended")
+	})
+}
