@@ -202,6 +202,7 @@ func TestAWatchIsOpenFromItsWaitUntilItsFault(t *testing.T) {
 			require.Equal(t, test.want, c.diary)
 			require.True(t, inj.Idle())
 			require.Len(t, inj.Missed(), test.missed)
+			require.Len(t, inj.Fired(), len(inj.Applied()))
 			if applied := inj.Applied(); len(applied) > 0 {
 				require.Equal(t, test.triggered, applied[len(applied)-1].Triggered)
 			}
