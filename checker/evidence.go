@@ -214,6 +214,12 @@ type RecoveryGap struct {
 	MayBeFull bool `json:"may_be_full,omitempty"`
 	// MayBeChance is set if the store kept failing requests that it served a moment later.
 	MayBeChance bool `json:"may_be_chance,omitempty"`
-	// LastSuccess is when such an operation last had an effect, or 0 if the gap is of another kind.
+	// LastSuccess is when such an operation last had an effect, or 0 if that is not known.
 	LastSuccess time.Duration `json:"last_success,omitempty"`
+	// Variant says which form of Function failed, as in "with a delete". It is empty for the plain form.
+	Variant string `json:"variant,omitempty"`
+	// MayBeCompacted is set if the request failed at an old revision, and was served at a new one.
+	MayBeCompacted bool `json:"may_be_compacted,omitempty"`
+	// Conclusive is set if the nodes in Nodes are dead or hang, or if no node served the request.
+	Conclusive bool `json:"conclusive,omitempty"`
 }

@@ -38,7 +38,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 	if r.lag != nil {
 		r.lag.keepsReads = true
 	}
-	before := r.loop.Counts().OK
+	before, began := r.loop.Counts().OK, r.cluster.Now()
 	reads := r.issue(r.phases.Final())
 	// Read everything once. That may take a long time, so give up only if finalReadsTimeout passes without a
 	// single success. A store that has not served since the healing gets no more than its time to recover.
@@ -63,6 +63,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 		if err := r.wait(ctx, phaseFinalReads, min(r.cluster.Now()+finalReadsPause, recoveryDeadline)); err != nil {
 			return err
 		}
+		r.renewClients(began)
 		asked := r.loop.Counts().Total()
 		reads = r.issue(r.phases.Final())
 		if err := r.drive(ctx, phaseFinalReads, recoveryDeadline, r.loop.Exhausted); err != nil {
@@ -138,6 +139,11 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 	}
 	deadline += finalReadsMargin
 
+	// From here on, a request that gets no answer can accuse the store.
+	if clients, err := cluster.As[interface{ UseFullTimeout() }](r.cluster); err == nil {
+		clients.UseFullTimeout()
+	}
+
 	unread, began := r.baseline.Unread(), r.cluster.Now()
 	defer func() { // an interruption must not hide a long wait
 		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.recoveryTime()/2 {
@@ -146,6 +152,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 	}()
 
 	for pause := finalReadsPause; len(unread) > 0 && !r.hasDownNodes(); pause = min(2*pause, finalReadsPauseMax) {
+		r.renewClients(began)
 		isLastRound := r.isOverdue(deadline)
 		asked := r.loop.Counts().Total()
 		if err := r.readOnce(ctx, r.finalReadsOf(unread), deadline); err != nil {

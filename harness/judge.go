@@ -83,6 +83,9 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 	if err != nil {
 		return Result{}, err
 	}
+	if err := dir.files().CheckSizes(t.FileSizes); err != nil {
+		return Result{}, err
+	}
 	t.Outages = outagesOf(t)
 	j := &runJudge{JudgeOptions: o, dir: dir, test: t, workload: t.adaptWorkload(w)}
 	j.properties, err = propertiesOf(dir.recorded(t, j.workload), o.Properties)

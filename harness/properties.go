@@ -132,7 +132,7 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 			}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
-				Kind: runHadProblems, Summary: checker.NothingProved, Reason: t.summarizeProblems(),
+				Kind: runHadProblems, Summary: checker.NothingProved, Reason: t.Recovery.WithRestart(t.summarizeProblems()),
 			}
 		default:
 			return checker.Verdict{Status: checker.Valid}

@@ -63,7 +63,7 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 
 // evidenceAfterHealing checks that nothing else that worked before the faults was missing after them.
 func evidenceAfterHealing(r Recorded) (checker.Property, error) {
-	gaps := recovery.Gaps(r.Test.Recovery.Gaps)
+	gaps := r.Test.gaps()
 	if len(gaps) == 0 {
 		return nil, nil
 	}
@@ -75,9 +75,24 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 	}})
 }
 
-// ownWorkloadDoubt applies to a workload that is not built in. The probe makes up its own requests, and knows nothing of
-// the rules that such a workload keeps.
-const ownWorkloadDoubt = "Senkei made up these requests, and they may not suit your workload"
+// gaps returns the run's gaps. Earlier releases did not record which are conclusive, nor the sizes of their files. On
+// virtual time, their gap counts as conclusive if it is about all nodes.
+func (t Test) gaps() recovery.Gaps {
+	gaps := slices.Clone(t.Recovery.Gaps)
+	if t.FileSizes == nil && t.onVirtualTime() {
+		for i, g := range gaps {
+			isAboutAll := len(g.Nodes) == 0 || len(g.Nodes) >= len(t.survivingClientNodes())
+			gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Silent
+		}
+	}
+	return gaps
+}
+
+const (
+	// ownWorkloadDoubt applies to a workload that is not built in, whose rules the probe does not know.
+	ownWorkloadDoubt = "Senkei chose the keys and values of these requests, and they may not suit your workload"
+	endpointsDoubt   = "Senkei did not start the nodes, so the way to them may be broken: check the endpoints"
+)
 
 func isBuiltIn(w workloads.Workload) bool {
 	_, err := workloads.Named(w.Name)
@@ -96,8 +111,8 @@ func (r Recorded) doubtAboutGaps() string {
 	if !isBuiltIn(r.Workload) {
 		return ownWorkloadDoubt
 	}
-	if !t.onVirtualTime() {
-		return "On a real clock, a busy machine or the way to the nodes may be to blame"
+	if t.Runtime == endpoints {
+		return endpointsDoubt
 	}
 	return ""
 }
@@ -135,7 +150,7 @@ func (r Recorded) doubtAboutSilence() string {
 		return doubt
 	}
 	if t.Runtime == endpoints {
-		return "Senkei did not start the nodes, so the way to them may be broken: check the endpoints"
+		return endpointsDoubt
 	}
 	for _, d := range t.Recovery.Down {
 		if !d.CannotStart() {

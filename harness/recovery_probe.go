@@ -23,6 +23,8 @@ const (
 	soakTimeMin, soakTimeMax = 5 * time.Second, 30 * time.Second
 	// probeTimeMin is how long a demand of the probe is tried at least, even if the time to recover is over.
 	probeTimeMin = 5 * time.Second
+	// stallTime is how long requests or polls may fail after the faults, before Senkei suspects its own clients.
+	stallTime = 2 * time.Second
 )
 
 const (
@@ -64,12 +66,13 @@ func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Dur
 	// A store that serves nothing, or has lost a node, has failed already. All that it lacks besides would follow
 	// from that.
 	began := r.cluster.Now()
+	probe := r.baseline.NewProbe(began)
 	if serves && !r.hasDownNodes() {
-		if err := r.probe(ctx, deadline); err != nil {
+		if err := r.runProbe(ctx, probe, deadline); err != nil {
 			return err
 		}
 	}
-	return r.awaitAnswers(ctx, began, deadline)
+	return r.awaitAnswers(ctx, probe, began, deadline)
 }
 
 // lastFaultEnd returns when the last fault was over. Routine maintenance counts too, although no scene waits for it.
@@ -96,8 +99,17 @@ func (r *run) soakTime() time.Duration {
 	}
 }
 
-// probe runs a [recovery.Probe] until the store has met all its demands, or until the deadline.
-func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
+// renewClients gives each client a new session beside its old ones, if requests have been failing for stallTime since
+// the given time. The old sessions may have expired while Senkei was idle. It does so only once for each such time.
+func (r *run) renewClients(failingSince time.Duration) {
+	if now := r.cluster.Now(); r.test.mustRecover() && r.renewedAt <= failingSince && now >= failingSince+stallTime {
+		r.renewedAt = now
+		r.loop.AddProcesses()
+	}
+}
+
+// runProbe runs the probe until the store has met all its demands, or until the deadline.
+func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time.Duration) (err error) {
 	if r.loop.Open() > 0 {
 		r.noteSymptom("no write was tried after the faults, because the final reads did not end")
 		return nil
@@ -111,7 +123,6 @@ func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, recorder.Close()) }()
-	probe := r.baseline.NewProbe(r.cluster.Now())
 	r.loop.Divert(recorder)
 	r.loop.Issue(probe)
 
@@ -126,32 +137,53 @@ func (r *run) probe(ctx context.Context, deadline time.Duration) (err error) {
 	}
 	hardLimit := func() time.Duration { return limit() + r.test.recoveryTime() + healTimeout }
 	for err == nil && !over() && r.cluster.Now() < hardLimit() {
-		err = r.drive(ctx, phaseProbing, hardLimit(), over)
-	}
-	if err == nil && !over() {
-		r.noteSymptom("the operations after the final reads did not end")
-	}
-
-	probe.Stop()
-	if err == nil {
-		err = r.drive(ctx, phaseProbing, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+		if probe.IsFailing() {
+			r.renewClients(probe.LastProgress())
+		}
+		err = r.drive(ctx, phaseProbing, r.cluster.Now()+stallTime/4, over)
 	}
 
 	// The store has not had its time if the run ended early. But an interruption must not hide a long wait.
-	switch waited := r.cluster.Now() - probe.LastProgress(); {
-	case err == nil && !r.hasDownNodes():
-		probe.Finish(&r.test.Recovery, r.cluster.Now())
-	case err != nil && probe.IsFailing() && waited >= r.test.recoveryTime()/2:
+	isFailing, waited := probe.IsFailing(), r.cluster.Now()-probe.LastProgress()
+	if err == nil {
+		if !over() {
+			r.noteSymptom("the operations after the final reads did not end")
+		}
+		err = r.finishProbe(ctx, probe)
+	}
+	if err != nil && isFailing && waited >= r.test.recoveryTime()/2 {
 		r.noteSymptom("operations had been failing for %v, although no fault was in force", waited.Round(time.Second))
 	}
 	return err
 }
 
+// finishProbe stops the probe, cross-checks its gaps and records them, unless a node is down.
+func (r *run) finishProbe(ctx context.Context, probe *recovery.Probe) error {
+	stop := func() error {
+		probe.Stop(r.cluster.Now())
+		return r.drive(ctx, phaseProbing, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+	}
+	if err := stop(); err != nil || r.hasDownNodes() {
+		return err
+	}
+
+	if r.loop.Open() == 0 {
+		r.loop.AddProcesses()
+		probe.CrossCheck()
+		until := r.cluster.Now() + finalReadsTimeout + time.Duration(probe.CrossChecksMax())*time.Duration(r.test.OpTimeout)
+		if err := r.drive(ctx, phaseProbing, until, r.loop.Exhausted); err != nil {
+			return err
+		}
+	}
+	probe.Finish(&r.test.Recovery)
+	return stop()
+}
+
 // awaitAnswers waits until each node that has ever answered a poll answers one that began after the time "since".
 // Those that do not by the deadline are recorded as silent.
-func (r *run) awaitAnswers(ctx context.Context, since, deadline time.Duration) error {
+func (r *run) awaitAnswers(ctx context.Context, probe *recovery.Probe, since, deadline time.Duration) error {
 	r.poller.resetBackoff()
-	deadline = max(deadline, since+probeTimeMin)
+	deadline = max(deadline, since+max(probeTimeMin, 2*time.Duration(r.test.OpTimeout)))
 	over := func() bool {
 		return len(r.poller.silentSince(since)) == 0 || r.hasDownNodes() || r.isOverdue(deadline)
 	}
@@ -160,7 +192,11 @@ func (r *run) awaitAnswers(ctx context.Context, since, deadline time.Duration) e
 	}
 
 	for _, n := range r.poller.silentSince(since) {
-		r.test.Recovery.Gaps = recovery.Gaps(r.test.Recovery.Gaps).With(r.poller.gapOf(n))
+		gap := r.poller.gapOf(n)
+		if r.test.Direct && probe.HasServed(n) { // it does not hang, whatever is wrong with its status
+			gap.Conclusive = false
+		}
+		r.test.Recovery.Gaps = recovery.Gaps(r.test.Recovery.Gaps).With(gap)
 	}
 	return nil
 }

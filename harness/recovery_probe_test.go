@@ -1,9 +1,11 @@
 package harness
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -90,7 +92,7 @@ func runWithKeysOf(
 	return dir, r
 }
 
-func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
+func TestMissingEvidenceGetsTheSameVerdictOnAnyClock(t *testing.T) {
 	for signature, c := range map[string]struct {
 		store damagedStore
 		names string
@@ -103,7 +105,7 @@ func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
 			damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.F == history.CAS }},
 			"No cas ",
 		},
-		"recovery: no write has an effect": {
+		"": { // other nodes serve, so n2 may have another role by now
 			damagedStore{fails: func(_ time.Duration, n history.NodeID, in history.Input) bool {
 				return n == "n2" && !in.ReadOnly()
 			}},
@@ -112,16 +114,14 @@ func TestMissingEvidenceIsNamedAndOnVirtualTimeAFailure(t *testing.T) {
 		"recovery: a node does not answer": {damagedStore{deadlocked: "n3"}, "n3 "},
 	} {
 		t.Run(signature, func(t *testing.T) {
-			virtual, live := c.store, c.store
-
-			_, r := virtual.run(t, Virtual)
-			require.Equal(t, "invalid", r.Verdict, r.Reason)
-			require.Equal(t, signature, r.Signature.String())
-			require.Contains(t, r.Reason, c.names)
-
-			_, r = live.run(t, "local")
-			require.Equal(t, "unknown", r.Verdict, r.Reason)
-			require.Contains(t, r.Reason, c.names)
+			for _, runtime := range []string{Virtual, "local"} {
+				store := c.store
+				_, r := store.run(t, runtime)
+				require.NotEqual(t, "valid", r.Verdict)
+				require.Equal(t, signature != "", r.Verdict == "invalid", r.Reason)
+				require.Equal(t, signature, r.Signature.String())
+				require.Contains(t, r.Reason, c.names)
+			}
 		})
 	}
 }
@@ -299,7 +299,52 @@ func TestAWrongAnswerToTheProbeIsAViolation(t *testing.T) {
 
 	// Earlier releases stored no probe.
 	require.NoError(t, os.Remove(dir.files().Probe()))
-	r, err := Judge(t.Context(), dir, workloads.Register(), RunProperties(), checker.Limits{})
+	require.Equal(t, "valid", judgeAsOfAnEarlierRelease(t, dir, func(*Test) {}).Verdict)
+}
+
+// judgeAsOfAnEarlierRelease judges the run in dir again, after an edit, and without the sizes of its files.
+func judgeAsOfAnEarlierRelease(t *testing.T, dir Dir, edit func(*Test)) Result {
+	test, err := dir.ReadTest()
 	require.NoError(t, err)
-	require.Equal(t, "valid", r.Verdict, r.Reason)
+	test.FileSizes = nil
+	edit(&test)
+	require.NoError(t, dir.WriteTest(test))
+
+	r, err := JudgeWith(t.Context(), dir, workloads.Register(), JudgeOptions{Properties: RunProperties(), VerdictOnly: true})
+	require.NoError(t, err)
+	return r
+}
+
+func TestAGapOfAnEarlierReleaseAccusesOnlyIfItIsAboutAllNodes(t *testing.T) {
+	dir, _ := (&damagedStore{}).run(t, Virtual)
+	for _, nodes := range [][]history.NodeID{nil, {"n2"}, {"n1", "n2", "n3"}} {
+		r := judgeAsOfAnEarlierRelease(t, dir, func(test *Test) {
+			test.Recovery.Gaps = []recovery.Gap{{Kind: recovery.NoEffect, Function: "read", Nodes: nodes, Failures: 60}}
+		})
+		require.NotEqual(t, checker.Valid, r.Checks.Status)
+		require.Equal(t, len(nodes) != 1, r.Checks.Status == checker.Invalid, nodes)
+	}
+}
+
+func TestAnIncompleteCopyIsRefusedAndLeftAlone(t *testing.T) {
+	s := damagedStore{forgets: func(since time.Duration) bool { return since > 4*time.Second }}
+	dir, _ := s.run(t, "local")
+
+	for _, path := range []string{dir.History(), dir.files().Probe(), dir.files().Observations()} {
+		whole, err := os.ReadFile(path)
+		require.NoError(t, err)
+		firstLine := int64(bytes.IndexByte(whole, '\n') + 1)
+
+		for _, damage := range []func(string) error{func(p string) error { return os.Truncate(p, firstLine) }, os.Remove} {
+			require.NoError(t, damage(path))
+			_, err = Judge(t.Context(), dir, workloads.Register(), RunProperties(), checker.Limits{})
+			require.ErrorContains(t, err, "incomplete: "+filepath.Base(path))
+		}
+		require.NoError(t, os.WriteFile(path, whole, 0o600))
+	}
+
+	stored, err := dir.ReadResult()
+	require.NoError(t, err)
+	require.Equal(t, "invalid", stored.Verdict)
+	require.FileExists(t, dir.BugReport())
 }

@@ -203,6 +203,19 @@ func TestRuleForRecovery(t *testing.T) {
 	}
 }
 
+func TestAnExitSaysWhetherTheNodeStartedAgain(t *testing.T) {
+	for want, store := range map[string]fragileStore{
+		"The next start of n1 worked": {exitsAt: 1900 * time.Millisecond},
+		"A later start of n1 worked":  {exitsUntil: 20 * time.Second},
+		"n1 exited on its own":        {exitsAt: time.Second / 2, interruptAt: time.Second},
+	} {
+		_, r, err := store.run(t, fragileTest, killFragile)
+		require.NoError(t, err)
+		require.Contains(t, r.Reason, want)
+		require.Equal(t, store.interruptAt == 0, strings.Contains(r.Reason, "worked"), r.Reason)
+	}
+}
+
 func TestAnUnsurvivableFaultExcusesAFailedRecovery(t *testing.T) {
 	for _, store := range []fragileStore{{exitsUntil: time.Hour, single: true}, {readOnlyUntil: time.Hour}} {
 		dir, _, _ := store.run(t, fragileTest, killFragile)

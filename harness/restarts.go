@@ -50,6 +50,7 @@ func (r *run) checkNodesStayUp(ctx context.Context) error {
 		return err
 	}
 	down := r.downNodes()
+	r.upInTheEnd = slices.DeleteFunc(withoutNodes(r.test.Nodes, down), r.inspector.isHalted)
 	r.test.Recovery.Down = make([]recovery.DownNode, len(down))
 	var trials []*startTrial
 	for i, n := range down {
@@ -159,6 +160,7 @@ func (r *run) updateTrial(t *startTrial) {
 		t.Start = recovery.Hangs
 	case t.err == nil:
 		t.Start = recovery.Started
+		r.upInTheEnd = append(r.upInTheEnd, t.Node)
 	default:
 		r.noteProblem("%v", t.err)
 	}
@@ -184,6 +186,12 @@ func (r *run) recordRecovery(closeErr error) {
 	}
 	record := &r.test.Recovery
 	record.AddExits(closeErr)
+	for _, n := range r.upInTheEnd {
+		if slices.ContainsFunc(record.Exits, func(e cluster.ExitError) bool { return e.Node == n }) {
+			record.Restarted = append(record.Restarted, n)
+		}
+	}
+
 	if r.inspector != nil {
 		record.Downtimes = r.inspector.downtimes
 	}

@@ -35,6 +35,7 @@ func (t Test) Settings() Test {
 	t.GivenFiles = nil
 	t.Exited = false
 	t.Recovery = recovery.Record{}
+	t.FileSizes = nil
 	t.Played = nil
 	t.Situations = nil
 	t.Untested = nil

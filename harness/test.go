@@ -204,6 +204,9 @@ type Test struct {
 	Exited bool `json:"exited,omitempty"`
 	// Recovery records how the store came back from the faults.
 	Recovery recovery.Record `json:"recovery,omitzero"`
+	// FileSizes holds the sizes in bytes of the files on which the verdict rests, by name, so that an incomplete copy is
+	// noticed. It is nil if the run was killed, and in files written by older versions.
+	FileSizes map[string]int64 `json:"file_sizes,omitempty"`
 	// FullDisk says how it showed that this machine's disk was full under the nodes. If it is set, the verdict is
 	// unknown, whatever the history shows.
 	FullDisk string `json:"full_disk,omitempty"`

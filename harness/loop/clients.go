@@ -26,6 +26,8 @@ type clients struct {
 	last    []history.Process   // by slot: the highest process number so far
 	idle    [][]history.Process // by slot: processes available for reuse; the last is used first
 	overlap int                 // the limit on open operations; 0 means one per slot
+	// prefersNew is set once the idle processes are suspected of having expired; see [clients.addProcesses].
+	prefersNew bool
 
 	// These fields are set once clients have moved; see [clients.moveTo].
 	nodes []history.NodeID  // those that are left
@@ -89,6 +91,20 @@ func (c *clients) next(slot int) workloads.Client {
 	return c.bySlot[slot]
 }
 
+// addProcesses puts a new process ahead of the others of each client.
+func (c *clients) addProcesses() {
+	c.prefersNew = true
+	for slot, client := range c.bySlot {
+		c.last[slot] += history.Process(len(c.bySlot))
+		if i, free := c.find(slot); free {
+			c.idle[slot] = append(c.idle[slot], client.Process, c.last[slot])
+			c.free[i] = c.next(slot)
+		} else {
+			c.idle[slot] = append(c.idle[slot], c.last[slot])
+		}
+	}
+}
+
 // finishOperation records the end of the operation that ran under process number p. If the outcome is known, p
 // becomes available for another operation. If it is unknown, the operation could still take effect, so p is
 // never used again.
@@ -104,6 +120,8 @@ func (c *clients) finishOperation(p history.Process, outcome history.Outcome) (s
 		c.idle[slot] = append(c.idle[slot], p)
 	case outcome == history.Failed: // reuse p last, since a store at its connection limit may have refused it
 		c.idle[slot] = slices.Insert(c.idle[slot], 0, p)
+	case c.prefersNew:
+		c.idle[slot] = nil
 	}
 	return slot, len(c.idle[slot]) > 0
 }

@@ -88,6 +88,10 @@ func (l *Loop) Enlist(n int, first history.Process, nodes []history.NodeID) {
 // spread over the rest. Open operations are not affected.
 func (l *Loop) MoveClients(nodes []history.NodeID) { l.clients.moveTo(nodes) }
 
+// AddProcesses makes each client send its next operation as a new process, with a new connection and session. If that
+// operation fails, the client returns to its older processes, because a store may limit its connections.
+func (l *Loop) AddProcesses() { l.clients.addProcesses() }
+
 // Overlap lets each client start an operation without waiting for the replies to its earlier ones. "most"
 // limits the number of open operations over all clients. Overlap(0) restores the default, in which each client
 // waits for its reply. Overlap must not be called while an operation is open.

@@ -40,6 +40,8 @@ type Shell struct {
 	idleClients clientPool
 	exchanges   exchange.List // see LastExchanges
 	holds       holdLog
+
+	usesFullTimeout bool // see UseFullTimeout
 }
 
 // queuedCompletion is the result of an operation or an action. It waits in a queue until [Shell.Await]
@@ -99,9 +101,18 @@ func (s *Shell) Invoke(p history.Process, n history.NodeID, in history.Input) {
 		panic(fmt.Sprintf("live: process %d invokes on %s while an operation of it is open", p, n))
 	}
 	w.open = true
-	w.requests <- request{at, in, s.fallbacks[p]}
+
+	timeout := s.opTimeout
+	if !s.usesFullTimeout {
+		timeout = operationTimeout(timeout, p, in.F)
+	}
+	w.requests <- request{at, in, timeout, s.fallbacks[p]}
 	delete(s.fallbacks, p)
 }
+
+// UseFullTimeout makes all further operations wait for the whole timeout. Until then, some clients give up early. It must
+// be called from the goroutine that calls Invoke.
+func (s *Shell) UseFullTimeout() { s.usesFullTimeout = true }
 
 // CanRepeat implements [cluster.Repeater].
 func (s *Shell) CanRepeat() bool {

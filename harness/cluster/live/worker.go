@@ -25,6 +25,7 @@ type worker struct {
 type request struct {
 	at       cluster.Node
 	in       history.Input
+	timeout  time.Duration
 	fallback cluster.Node // zero unless the operation may be repeated there
 }
 
@@ -71,7 +72,7 @@ func (w *worker) do(s *Shell, client cluster.Client, r request) queuedCompletion
 			Err:     fmt.Errorf("%w: %w: %w", cluster.ErrNotAsked, err, cluster.ErrNoEffect),
 		}}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, operationTimeout(s.opTimeout, w.process, r.in.F))
+	ctx, cancel := context.WithTimeout(s.ctx, r.timeout)
 	defer cancel()
 	ctx = context.WithValue(ctx, processKey{}, w.process)
 	var exchanges exchange.List

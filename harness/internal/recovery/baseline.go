@@ -3,9 +3,11 @@ package recovery
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // Clients describes how a run's clients reach the store.
@@ -24,55 +26,66 @@ type Clients struct {
 	OnVirtualTime bool
 }
 
+// timedOut reports whether the client gave up on op without any answer. Some clients do so a quarter early.
+func (c Clients) timedOut(op history.Op) bool {
+	return op.Outcome != history.OK && c.Timeout > 0 && op.End-op.Start >= c.Timeout*3/4
+}
+
 // Baseline learns from a run's operations what the store has been able to do. A [Probe] demands all of it again after
 // the faults.
 type Baseline struct {
 	clients    Clients
 	nameClient func(*history.Op) // as the verdict on the history does
 
-	kinds   map[kind]*kindRecord  // the kinds of operation that have had an effect
-	keys    map[string]*keyRecord // by the key of an operation, or of a part of a transaction
-	order   []string              // the keys, oldest first
-	watches map[uint64]*watch     // by history.Cursor.Watch
-	sharing sharing
+	samples  map[form][]history.Input // requests that have worked; see [Baseline.addSample]
+	isServed map[attempt]bool         // by the plain form, which stands for its variants too
+	keys     map[string]*keyRecord    // by the key of an operation, or of a part of a transaction
+	order    []string                 // the keys, oldest first
+	groups   []string                 // the prefixes of the acknowledged batches' keys, oldest first
+	watches  map[uint64]*watch        // by history.Cursor.Watch
 
-	operations               int // of the history
-	keyNumbers, valueNumbers numbers
+	reads, updates           *sharing
 	reliability              reliability
-	// restrictions is set when a probe begins.
-	restrictions restrictions
+	keyNumbers, valueNumbers numbers
+	operations               int // of the history
+
 	// hasFaults is set once the first fault has begun.
 	hasFaults bool
 	// readsEmptyKeys is set once a key without a value has been read. Some stores take that for an error.
 	readsEmptyKeys bool
-
-	// watchedNodes lists the nodes that have accepted a lasting watch.
-	watchedNodes []history.NodeID
+	// hasDeleteRevisions is set once a delete has returned a revision. One that returns none has then found no key.
+	hasDeleteRevisions bool
 	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
 	lastUpdate time.Duration
 	// failedUpdate is the latest request that tried to store something, in vain. Its F is empty if there was none.
 	failedUpdate history.Input
 	// isDataGone is set once a node has said that stored data no longer exists.
 	isDataGone bool
-	// canFreeLocks is set once a probe has seen the store release a lock for a client that did not hold it.
-	canFreeLocks bool
+
+	// A probe sets the remaining fields.
+	copies       int  // see [Baseline.countCopies]
+	canFreeLocks bool // a client can release a lock that it does not hold
+	limitsKeys   bool // a key can be full, and then takes no further update
 }
 
-// kindRecord describes the operations of one kind that had an effect.
-type kindRecord struct {
-	sample history.Input // the one with the longest value, since long values take other paths through a store
-	nodes  []history.NodeID
-	lastAt map[history.NodeID]time.Duration // when the latest one ended
+// attempt is a form of request through one node.
+type attempt struct {
+	form form
+	node history.NodeID
 }
 
-// keyRecord describes the operations on one key.
+// keyRecord describes the operations on one key. "Early" means before the first fault.
 type keyRecord struct {
-	isWritten bool // an update was acknowledged
+	updates int64 // that were acknowledged
+	length  int64 // of a log, by the offsets that its appends returned
 	// holders counts the acquires of a lock that may have succeeded, less the releases that certainly did.
 	holders int
-	// failures lists the kinds of operation whose latest try through some node failed.
-	failures []failure
-	accesses accesses
+	// failures lists the attempts that failed the last time.
+	failures []attempt
+
+	servers, earlyServers, earlyRefusers map[history.NodeID]bool
+	// earlyFailedUpdates counts from the last acknowledged update. If there are several, the key may be full.
+	earlyFailedUpdates int
 
 	// The remaining fields concern only the reads since [Baseline.BeginFinalReads].
 	isRead      bool
@@ -80,125 +93,173 @@ type keyRecord struct {
 	lastFailure history.Op
 }
 
-type failure struct {
-	kind kind
-	node history.NodeID
-}
-
-func (k *keyRecord) hasFailureOn(n history.NodeID) bool {
-	return slices.ContainsFunc(k.failures, func(f failure) bool { return f.node == n })
-}
-
 // watch is the position of a lasting watch.
 type watch struct {
-	node   history.NodeID
-	prefix string
-	cursor history.Cursor
+	node      history.NodeID
+	prefix    string
+	cursor    history.Cursor
+	hasFailed bool // in its latest operation
+	// abandoned is the latest revision after which the watch failed to resume until the workload moved it, or 0.
+	abandoned uint64
 }
 
 // NewBaseline returns a baseline that has seen no operation.
 func NewBaseline(c Clients) *Baseline {
 	return &Baseline{
-		clients: c, kinds: map[kind]*kindRecord{}, keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
-		reliability: reliability{hasJustFailed: map[access]bool{}},
-		sharing:     newSharing(c.Timeout), nameClient: history.NameClients(c.Count, len(c.Nodes)),
+		clients: c, nameClient: history.NameClients(c.Count, len(c.Nodes)),
+		samples: map[form][]history.Input{}, isServed: map[attempt]bool{},
+		keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
+		reads: newSharing(), updates: newSharing(), reliability: reliability{hasJustFailed: map[attempt]bool{}},
 	}
 }
 
 // Add takes in a completed operation of the history.
 func (b *Baseline) Add(op history.Op) {
-	if op.In.F == history.Batch || op.In.F == history.Range {
-		b.addMultiKey(op)
-		return
-	}
-
 	b.nameClient(&op)
 	b.operations++
-	k := kindOf(op.In)
 	b.isDataGone = b.isDataGone || op.IsGone()
-	if hadEffect(op) {
-		b.addEffect(k, op)
-	} else if k.stores() && op.Outcome != history.OK {
+
+	f := formOf(op.In)
+	plain := attempt{form{function: f.function}, op.Node}
+	if op.Outcome == history.OK {
+		b.isServed[plain] = true
+		b.addSuccess(f, op)
+	}
+	if f.stores() && hadEffect(op) {
+		b.lastUpdate = max(b.lastUpdate, op.End)
+	} else if f.stores() && op.Outcome != history.OK {
 		b.failedUpdate = op.In
 	}
 
-	if op.In.F == history.Follow {
-		id := op.In.Value.Cursor().Watch
-		b.watches[id] = &watch{node: op.Node, prefix: op.In.Key, cursor: cursorAfter(op)}
-		if op.Outcome == history.OK && !slices.Contains(b.watchedNodes, op.Node) {
-			b.watchedNodes = append(b.watchedNodes, op.Node)
+	switch op.In.F {
+	case history.Follow:
+		b.addFollow(op)
+	case history.Batch:
+		b.addBatch(op)
+	case history.Range: // a healthy node refuses to read a future revision
+	default:
+		b.reliability.add(plain, op)
+		b.sharingOf(f).add(op)
+		if !b.hasFaults && !b.clients.timedOut(op) {
+			b.sharingOf(f).addEarly(op)
+		}
+		for _, part := range partsOf(op.In) {
+			b.addPart(part, plain, op)
+		}
+	}
+}
+
+// addSuccess records which forms the successful operation op has shown to work.
+func (b *Baseline) addSuccess(f form, op history.Op) {
+	switch {
+	case op.In.F == history.CAS && !op.Out.Swapped && f != creatingCAS:
+		b.addSample(mismatchedCAS, op.In)
+	case op.In.F == history.Delete && op.Out.Revision > 0:
+		b.hasDeleteRevisions = true
+	case op.In.F == history.Delete && b.hasDeleteRevisions:
+		b.addSample(emptyDelete, op.In)
+	case f == wideTxn, f == wideRead: // the probe also sends their steps on a single key
+		b.addSample(form{function: f.function}, op.In)
+	}
+	if hadEffect(op) {
+		b.addSample(f, op.In)
+	}
+}
+
+// transfersMax bounds the samples of transfers. Several are kept, because a balance may forbid any single one.
+const transfersMax = 32
+
+// addSample considers a request that has worked as the model for the probe's requests of its form.
+func (b *Baseline) addSample(f form, in history.Input) {
+	switch known := b.samples[f]; {
+	case len(known) == 0, in.F == history.Transfer && len(known) < transfersMax:
+		b.samples[f] = append(known, in)
+	case f != pastRange && len(in.Value) > len(known[0].Value): // long values take other paths through a store
+		known[0] = in
+	}
+}
+
+func (b *Baseline) addFollow(op history.Op) {
+	from := op.In.Value.Cursor()
+	w := &watch{node: op.Node, prefix: op.In.Key, cursor: cursorAfter(op), hasFailed: op.Outcome != history.OK}
+	if before := b.watches[from.Watch]; before != nil {
+		w.abandoned = before.abandoned
+		if before.hasFailed && from.After > before.cursor.After {
+			w.abandoned = before.cursor.After
+		}
+	}
+	b.watches[from.Watch] = w
+}
+
+func (b *Baseline) addBatch(op history.Op) {
+	for _, u := range changes.ParseBatch(op.In.Value) {
+		b.valueNumbers.note(string(u.Value))
+	}
+	if hadEffect(op) && !slices.Contains(b.groups, groupOf(op.In)) {
+		b.groups = append(b.groups, groupOf(op.In))
+	}
+}
+
+// addPart records what op, the attempt a, did to the key of one of its parts.
+func (b *Baseline) addPart(part history.Input, a attempt, op history.Op) {
+	key := b.keys[part.Key]
+	if key == nil {
+		type nodeSet = map[history.NodeID]bool
+		key = &keyRecord{servers: nodeSet{}, earlyServers: nodeSet{}, earlyRefusers: nodeSet{}}
+		b.keys[part.Key], b.order = key, append(b.order, part.Key)
+		b.keyNumbers.note(part.Key)
+	}
+	stores := formOf(part).stores()
+	if stores {
+		b.valueNumbers.note(string(part.Value))
+	}
+	key.countHolders(op)
+	key.failures = slices.DeleteFunc(key.failures, func(failed attempt) bool { return failed == a })
+
+	if op.Outcome != history.OK {
+		key.failures = append(key.failures, a)
+		key.failedReads++
+		key.lastFailure = op
+		key.isRead = key.isRead || op.IsGone() // that is an answer too, which the check of durability judges
+		if !b.hasFaults && !isRoutineRefusal(op) {
+			key.earlyRefusers[op.Node] = true
+			if stores && key.earlyServers[op.Node] && b.updates.earlyServers[op.Node] {
+				key.earlyFailedUpdates++
+			}
 		}
 		return
 	}
 
-	b.reliability.add(op)
-	b.sharing.add(op)
+	key.servers[op.Node] = true
 	if !b.hasFaults {
-		b.sharing.addEarly(op)
+		key.earlyServers[op.Node] = true
 	}
-	for _, part := range partsOf(op.In) {
-		b.addPart(part, op)
+	if stores && hadEffect(op) {
+		key.updates++
+		key.earlyFailedUpdates = 0
 	}
+
+	isWhole := true
+	switch op.In.F {
+	case history.Read:
+		b.readsEmptyKeys = b.readsEmptyKeys || op.Out.Value == history.Absent
+	case history.Append:
+		offset, _ := strconv.ParseInt(string(op.Out.Value), 10, 64) // not every store returns one
+		key.length = max(key.length, key.updates, offset+1)
+	case history.Poll:
+		isWhole = nextPage(op, key.length) == 0
+	case history.Dequeue:
+		isWhole = op.Out.Value == history.Absent
+	}
+	key.isRead = key.isRead || isWhole
 }
 
-// addEffect records that op, of kind k, had an effect.
-func (b *Baseline) addEffect(k kind, op history.Op) {
-	record := b.kinds[k]
-	if record == nil {
-		record = &kindRecord{lastAt: map[history.NodeID]time.Duration{}}
-		b.kinds[k] = record
-	}
-	if !slices.Contains(record.nodes, op.Node) {
-		record.nodes = append(record.nodes, op.Node)
-	}
-	record.lastAt[op.Node] = op.End
-	if len(op.In.Value) >= len(record.sample.Value) {
-		record.sample = op.In
-	}
-	if k.stores() {
-		b.lastUpdate = max(b.lastUpdate, op.End)
-	}
-}
-
-// addPart records what op did to the key of one of its parts.
-func (b *Baseline) addPart(part history.Input, op history.Op) {
-	key := b.keys[part.Key]
-	if key == nil {
-		key = &keyRecord{}
-		b.keys[part.Key], b.order = key, append(b.order, part.Key)
-		b.keyNumbers.note(part.Key)
-	}
-	if kindOf(part).stores() {
-		b.valueNumbers.note(string(part.Value))
-		key.isWritten = key.isWritten || hadEffect(op)
-	}
-
-	if op.In.F == history.Read && op.Outcome == history.OK && op.Out.Value == history.Absent {
-		b.readsEmptyKeys = true
-	}
-	key.accesses.add(op, !b.hasFaults)
-
-	attempt := failure{kindOf(op.In), op.Node}
-	key.failures = slices.DeleteFunc(key.failures, func(f failure) bool { return f == attempt })
-	if op.Outcome != history.OK {
-		key.failures = append(key.failures, attempt)
-	}
-
+func (k *keyRecord) countHolders(op history.Op) {
 	switch {
 	case op.In.F == history.Acquire && op.Outcome != history.Failed:
-		key.holders++
+		k.holders++
 	case op.In.F == history.Release && op.Outcome == history.OK:
-		key.holders = max(0, key.holders-1)
-	}
-
-	switch {
-	case op.IsGone(): // that is an answer too, which the check of durability judges
-		key.isRead = true
-	case op.Outcome != history.OK:
-		key.failedReads++
-		key.lastFailure = op
-	case op.In.F != history.Dequeue || op.Out.Value == history.Absent: // a queue is read until it is empty
-		key.isRead = true
+		k.holders = max(0, k.holders-1)
 	}
 }
 
@@ -211,23 +272,20 @@ func (b *Baseline) Retire(nodes []history.NodeID) {
 	isRetired := func(n history.NodeID) bool { return slices.Contains(nodes, n) }
 	b.clients.Nodes = slices.DeleteFunc(slices.Clone(b.clients.Nodes), isRetired)
 	maps.DeleteFunc(b.watches, func(_ uint64, w *watch) bool { return isRetired(w.node) })
-	for _, record := range b.kinds {
-		record.nodes = slices.DeleteFunc(record.nodes, isRetired)
-	}
+	maps.DeleteFunc(b.isServed, func(a attempt, _ bool) bool { return isRetired(a.node) })
 }
 
 // BeginFinalReads says that the faults are over, and that the operations from now on are the workload's final reads.
 func (b *Baseline) BeginFinalReads() {
-	b.sharing.discountHandovers(b.clients.Nodes)
 	for _, key := range b.keys {
 		key.isRead, key.failedReads = false, 0
 	}
 }
 
-// Unread returns the keys with an acknowledged update that no final read has returned yet, oldest first.
+// Unread returns the keys with an acknowledged update that no final read has returned whole yet, oldest first.
 func (b *Baseline) Unread() (keys []string) {
 	for _, key := range b.order {
-		if b.keys[key].isWritten && !b.keys[key].isRead {
+		if b.keys[key].updates > 0 && !b.keys[key].isRead {
 			keys = append(keys, key)
 		}
 	}
@@ -239,58 +297,17 @@ func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
 	for _, name := range b.Unread() {
 		if key := b.keys[name]; key.failedReads > 0 {
 			gap := newGap(Unreadable, key.lastFailure, key.failedReads, until)
-			gap.Keys, gap.KeyCount = []string{name}, 1
+			gap.Keys, gap.KeyCount, gap.Conclusive = []string{name}, 1, true
 			gaps = gaps.With(gap)
 		}
 	}
 	return gaps
 }
 
-// keysBySuspicion returns the workload's keys: first those on which a failure is left, and then the others.
-func (b *Baseline) keysBySuspicion() []string {
-	var suspects, others []string
-	for _, key := range b.order {
-		if len(b.keys[key].failures) > 0 {
-			suspects = append(suspects, key)
-		} else {
-			others = append(others, key)
-		}
-	}
-	return append(suspects, others...)
-}
-
 // HasStored reports whether any operation has stored something.
 func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
 
-// lastSuccess returns when an operation of kind k last had an effect through node n, or through any if n is empty.
-func (b *Baseline) lastSuccess(k kind, n history.NodeID) (at time.Duration) {
-	if record := b.kinds[k]; record != nil {
-		for _, node := range record.nodes {
-			if n == "" || n == node {
-				at = max(at, record.lastAt[node])
-			}
-		}
-	}
-	return at
-}
-
-// OwesReads reports whether node n itself must serve reads after the faults.
-func (b *Baseline) OwesReads(n history.NodeID) bool {
-	return slices.ContainsFunc(readingKinds, func(k kind) bool { return b.owes(n, k) })
-}
-
-// served reports whether an operation of kind k has had an effect through node n.
-func (b *Baseline) served(k kind, n history.NodeID) bool {
-	if b.kinds[k] == nil {
-		return false
-	}
-
-	// Watches lag, so one may not have had the time to deliver anything. That others did shows that it should.
-	return slices.Contains(b.kinds[k].nodes, n) || k.is(history.Follow) && slices.Contains(b.watchedNodes, n)
-}
-
-// owes reports whether node n itself must serve operations of kind k. It need not if only the leader serves them,
-// because the leader may be another node by now.
-func (b *Baseline) owes(n history.NodeID, k kind) bool {
-	return b.served(k, n) && !b.clients.AskLeader && b.sharing.isShared(k)
+// served reports whether a request of the given function has succeeded through node n.
+func (b *Baseline) served(f history.Func, n history.NodeID) bool {
+	return b.isServed[attempt{form{function: f}, n}]
 }

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,7 +60,15 @@ func (all Gaps) With(g Gap) Gaps {
 		return append(all, g)
 	}
 
+	// Gaps of different weight do not mix, so that the verdict's sentence is true of all that it names.
 	known := &all[i]
+	if doubtAbout(g) != doubtAbout(*known) {
+		if doubtAbout(g) == "" || known.Failures < FailuresMin {
+			*known = g
+		}
+		return all
+	}
+
 	for _, n := range g.Nodes {
 		if !slices.Contains(known.Nodes, n) {
 			known.Nodes = append(known.Nodes, n)
@@ -75,11 +84,6 @@ func (all Gaps) With(g Gap) Gaps {
 		}
 	}
 
-	// One clear failure is enough to blame the store.
-	if known.Unclear && !g.Unclear {
-		known.Unclear, known.Cause = false, g.Cause
-	}
-	known.MayBeFull = known.MayBeFull && g.MayBeFull
 	known.Failures += g.Failures
 	known.LastSuccess = max(known.LastSuccess, g.LastSuccess)
 	known.Until = max(known.Until, g.Until)
@@ -127,18 +131,34 @@ func ThinVerdict(missing string) checker.Verdict {
 	}
 }
 
-func gapVerdict(g Gap, doubt string) checker.Verdict {
+// doubtAbout says why a correct store could have left the gap, or returns "" if it could not.
+func doubtAbout(g Gap) string {
 	switch {
 	case g.Unclear:
-		doubt = "The description or the client may be at fault"
-	case g.MayBeFull:
-		doubt = "If the store limits what one key can hold, lower --ops-per-key"
+		return "The description or the client may be at fault"
 	case g.MayBeChance:
-		doubt = "The store kept failing and serving by turns, without any fault, so these may have come at bad moments"
+		return "The store kept failing and serving by turns, without any fault, so these may have come at bad moments"
 	case g.Failures < FailuresMin:
-		doubt = "These are too few to blame the store"
+		return "These are too few to blame the store"
+	case g.MayBeCompacted:
+		return "A new revision was served. If the store has discarded the old one, describe its answer as compacted"
+	case g.Conclusive && g.MayBeFull:
+		return "If the store limits what one key can hold, lower --ops-per-key"
+	case g.Conclusive:
+		return ""
+	case g.Kind == Silent:
+		return "That does not show that it hangs. If the request of leader or ready is only slow, raise --op-timeout; " +
+			"if a healthy node can fail it, describe another"
+	case g.Kind == StaleNode:
+		return "Not every node was seen to lag. If this one only needs more time, raise times.recover in the description"
+	case len(g.Nodes) > 0:
+		return "Other nodes may have taken over. If keys or roles move in this store, give that answer a rule with is: not-leader"
+	default:
+		return "Not every node was seen to fail it"
 	}
+}
 
+func gapVerdict(g Gap, doubt string) checker.Verdict {
 	summary, missing := describeGap(g)
 	reason := fmt.Sprintf("%s at the end of the run, in %s until %.1f s: %s.",
 		missing, textfmt.Count(g.Failures, "attempt"), g.Until.Seconds(), strings.TrimSuffix(g.Cause, "."))
@@ -146,7 +166,7 @@ func gapVerdict(g Gap, doubt string) checker.Verdict {
 		reason += fmt.Sprintf(" The last one succeeded at %.1f s.", g.LastSuccess.Seconds())
 	}
 
-	v := blame(g.Kind, summary, reason, doubt)
+	v := blame(g.Kind, summary, reason, cmp.Or(doubtAbout(g), doubt))
 	v.Property, v.Subject = GapsProperty, g.Function
 	return v
 }
@@ -172,7 +192,12 @@ func describeGap(g Gap) (summary, missing string) {
 	case Silent:
 		return "a node stopped answering", nodes + " ran, but did not answer"
 	default:
-		return "the operation " + g.Function + " stopped working", "No " + g.Function + where + " had an effect"
+		name := strings.TrimSpace(g.Function + " " + g.Variant)
+		result := " had an effect"
+		if g.Variant != "" {
+			result = " succeeded"
+		}
+		return "the operation " + name + " stopped working", "No " + name + where + result
 	}
 }
 

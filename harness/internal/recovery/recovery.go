@@ -1,18 +1,19 @@
 // Package recovery holds the rule of evidence: what worked before the faults must work after them.
 //
 //   - Every key with an acknowledged update is read.
-//   - Each kind of operation that had an effect has one again, through each node that served it, unless only the leader
-//     serves.
+//   - Each form of request that had an effect has one again, through each node that is known to share that work.
 //   - Each watch delivers a final change.
 //   - Every node starts, stays up and answers, and the replicas agree.
 //
 // A [Baseline] learns from the run's operations what worked, and a [Probe] demands it again. The run fills in a
-// [Record] with whatever is missing, and the verdicts follow from that.
+// [Record] with whatever is missing, and the verdicts follow from that. Missing evidence makes a run invalid only if a
+// node is dead or hangs, or if no node serves a request. Any other gap makes it unknown.
 package recovery
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/checker"
@@ -38,6 +39,8 @@ const (
 type Record struct {
 	// Exits holds the first and the last exit of each node that exited on its own.
 	Exits []cluster.ExitError `json:"exits,omitempty"`
+	// Restarted lists the nodes of Exits that were started again, and were up in the end.
+	Restarted []history.NodeID `json:"restarted,omitempty"`
 	// Down lists the nodes that were not up when the run ended.
 	Down []DownNode `json:"down,omitempty"`
 	// Downtimes lists when nodes were starting or had exited, although no fault was in force on them.
@@ -136,13 +139,26 @@ func (r Record) NodesVerdict(doubt string) checker.Verdict {
 	v := checker.Verdict{Kind: Exited, Summary: checker.NothingProved}
 	switch {
 	case len(r.Exits) > 0:
-		v.Reason = r.Exits[0].Text
+		v.Reason = r.WithRestart(r.Exits[0].Text)
 	case len(r.Down) > 0:
 		v.Reason = fmt.Sprintf("%s did not come back in time after a fault", r.Down[0].Node)
 	default:
 		return checker.Verdict{Status: checker.Valid}
 	}
 	return v
+}
+
+// WithRestart adds to the reason of a verdict that the first node that exited came back, if it did.
+func (r Record) WithRestart(reason string) string {
+	if len(r.Exits) == 0 || !slices.Contains(r.Restarted, r.Exits[0].Node) {
+		return reason
+	}
+
+	n, start := r.Exits[0].Node, "The next start"
+	if slices.ContainsFunc(r.Exits[1:], func(e cluster.ExitError) bool { return e.Node == n }) {
+		start = "A later start"
+	}
+	return fmt.Sprintf("%s. %s of %s worked", strings.TrimSuffix(reason, "."), start, n)
 }
 
 // describeFailedStarts explains the first node that cannot start, and names the others. It returns "" if there is none.

@@ -33,7 +33,7 @@ func TestOnlyAStreakShowsThatNodesShareTheWork(t *testing.T) {
 		"a1 a2! a3 a1! a2 a3! a1":        false, // the leader moves
 		"a1 a2! b2 a1 b2 a1 b2 a1 b2 a1": false, // each key has its own leader
 	} {
-		s := newSharing(time.Second)
+		s := newSharing()
 		for i, word := range strings.Fields(writes) {
 			op := history.Op{
 				In: history.Input{F: history.Write, Key: word[:1]}, Node: history.NodeID("n" + word[1:2]),
@@ -43,16 +43,16 @@ func TestOnlyAStreakShowsThatNodesShareTheWork(t *testing.T) {
 				op.Outcome = history.Failed
 			}
 			s.add(op)
+			s.addEarly(op)
 		}
-		require.Equal(t, want, s.isShared(kind(history.Write)), writes)
-		require.False(t, s.isShared(kind(history.Read)), writes)
+		require.Equal(t, want, s.isShared, writes)
 	}
 }
 
 func TestTheVerdictNamesEveryGap(t *testing.T) {
 	var gaps Gaps
 	for _, key := range strings.Fields("k1 k2 k3 k4 k5 k6 k7") {
-		gaps = gaps.With(Gap{Kind: Unreadable, Keys: []string{key}, KeyCount: 1, Failures: 1})
+		gaps = gaps.With(Gap{Kind: Unreadable, Keys: []string{key}, KeyCount: 1, Failures: FailuresMin})
 	}
 	gaps = gaps.With(Gap{Kind: MuteWatch, Nodes: []history.NodeID{"n2"}, Failures: FailuresMin})
 

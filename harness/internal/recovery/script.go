@@ -3,29 +3,28 @@ package recovery
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"time"
 
-	"senkei/checker"
 	"senkei/history"
 	"senkei/workloads"
 )
 
-// script is a sequence of operations on one key, each of which must have an effect. Earlier steps prepare the later
-// ones. For a register, it is:
+// script is a sequence of steps on one key. Earlier steps prepare the later ones. For a register, it is:
 //
 //	read, write 312, compare-and-set 312 to 313, read, delete, read
 //
-// A step without an effect is repeated. If that does not help, the script starts over, because the preparation may
-// have been undone: a write of unknown outcome may have landed between the write and the compare-and-set.
+// A step that is not met is repeated. If that does not help, the script starts over, because the preparation may have
+// been undone: a write of unknown outcome may have landed between the write and the compare-and-set.
 type script struct {
 	steps []step
 	// oldKey is the key of the workload that the script tests. If it is empty, each start takes a new key.
 	oldKey string
 	// watch is the lasting watch that the script tests, if any.
 	watch *watch
-	// survey is set if the script is an attempt of one, and demands nothing.
-	survey *survey
+	// survey is set if the script only finds out whether the nodes share a request.
+	survey *sharing
+	// avoidsPast is set if the script asks for the revision of its own change, in place of the workload's.
+	avoidsPast bool
 
 	at       int              // the position of the next step
 	furthest int              // the highest value that at has had
@@ -33,26 +32,30 @@ type script struct {
 	sender   workloads.Client // of the latest request
 	isOpen   bool
 	due      time.Duration
-
-	key      string
-	value    history.Value // the value of the register, or the token of the lock
-	revision uint64        // of the latest change
-
-	hasUpdated bool
-	updatedAt  time.Duration   // when the latest update ended
-	oldValues  []history.Value // the results of the reads before the first update
-	offset     history.Value   // of the entry that the script has appended to a log, if the store returned it
+	keyState
 
 	failures    int // since the script last came further
+	hangs       int // how many of the latest of them were timeouts, or watches that delivered nothing
+	refusals    int // of transfers, in all; each makes the script take another sample
 	lastFailure history.Op
-	failedStep  step
+	failedAt    int // the position of its step
 	// isWithinLag is set if the latest failure was a stale read that the store's promise still allowed.
 	isWithinLag bool
+	// gap is set once the probe has given up on the script; see [Probe.Stop].
+	gap *Gap
+	// crossChecks counts the further failures of the step at which it gave up.
+	crossChecks int
+}
 
-	// These fields concern a lock of the workload's; see [script.completeOldLock].
-	mayBeHeld     bool // by a client that does not know it, or never released it
-	mayBeReleased bool // by a request of unknown outcome
-	mustFree      bool // the next request is a release that precedes the step
+// keyState is what a script has learned about its key since it last started.
+type keyState struct {
+	key       string
+	value     history.Value   // the value of the register, or the token of the lock
+	revision  uint64          // of the latest change
+	offset    history.Value   // of the entry that the script has appended to a log, if the store returned it
+	updatedAt time.Duration   // when the latest update ended, or 0
+	oldValues []history.Value // the results of the reads before the first update
+	mustFree  bool            // the lock may be held, so that a forced release precedes the step
 }
 
 const (
@@ -63,144 +66,81 @@ const (
 	firstRestartAt = 4
 )
 
-func (s *script) isDone() bool { return s.at == len(s.steps) }
+func (s *script) isDone() bool { return s.at >= len(s.steps) }
 
-// target returns the node to which the next step goes.
-func (s *script) target(c Clients) history.NodeID {
-	return cmp.Or(s.steps[s.at].node, c.Nodes[s.via])
-}
+func (s *script) isFailing() bool { return s.failures > 0 && !s.isWithinLag }
 
-// request returns the request of the next step. It is modelled on one that had an effect in the run.
-func (s *script) request(b *Baseline) history.Input {
-	k := s.steps[s.at].kind
-	sample := b.failedUpdate
-	if record := b.kinds[k]; record != nil {
-		sample = record.sample
-	}
-	s.key = cmp.Or(s.key, s.oldKey)
-	if s.key == "" {
-		s.key = b.newKey(sample)
-	}
+func (s *script) restart() { s.at, s.keyState = 0, keyState{} }
 
-	if s.mustFree || s.steps[s.at].isForced {
-		return history.Input{F: history.Release, Key: s.key}
-	}
-
-	in := history.Input{F: sample.F, Key: s.key}
-	switch in.F {
-	case history.Txn:
-		return b.newTransaction(sample, s.key)
-	case history.Batch:
-		return b.newBatch(sample, s.key)
-	case history.Range:
-		return newRangeRead(sample, s.key)
-	case history.CAS:
-		in.Expect, in.Value = s.value, b.newValue(sample.Value)
-	case history.Release:
-		in.Value = s.value
-	case history.Poll:
-		in.Value = cmp.Or(s.offset, history.Int(0)) // a poll from 0 may stop before the new entry
-	case history.Watch:
-		in.Value = history.Value(strconv.FormatUint(max(s.revision, 1)-1, 10))
-	case history.Follow:
-		in.Key, in.Value = s.watch.prefix, s.watch.cursor.Value()
-	default:
-		in.Value = b.newValue(sample.Value)
-	}
-	return in
-}
-
-// newKey returns a key that the run has not used, in the form of the key of sample.
-func (b *Baseline) newKey(sample history.Input) string {
-	key := sampleKey(sample)
-	if renumbered, ok := b.keyNumbers.renumber(key); ok {
-		return renumbered
-	}
-	return key // the workload has fixed keys, and the store may know no others
-}
-
-// newValue returns a value like sample that the run has not used. Amounts need not be unique, and stay as they are.
-func (b *Baseline) newValue(sample history.Value) history.Value {
-	if b.clients.Object == history.OnCounter || b.clients.Object == history.OnBank {
-		return sample
-	}
-	value, _ := b.valueNumbers.renumber(string(sample))
-	return history.Value(value)
-}
-
-// newTransaction returns a transaction that reads key, and then updates it if sample has an update.
-func (b *Baseline) newTransaction(sample history.Input, key string) history.Input {
-	micros := []history.Micro{{F: history.Read, Key: key}}
-	for m := range sample.Value.Micros() {
-		if m.F != history.Read {
-			micros = append(micros, history.Micro{F: m.F, Key: key, Value: b.newValue(m.Value)})
-			break
-		}
-	}
-	return history.Input{F: history.Txn, Value: history.Transaction(micros...)}
+// forcesRelease reports whether the next request is a release by another client than the lock's holder. The workload
+// frees a stuck lock in the same way.
+func (s *script) forcesRelease() bool {
+	return s.mustFree || s.steps[s.at].function == history.Release && s.steps[s.at].demand == anyResult
 }
 
 // complete takes in the result of the open step. It reports whether the script has come further than ever before.
 func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
-	s.isOpen = false
-	current := s.steps[s.at]
+	current, old, isOK := &s.steps[s.at], b.keys[s.oldKey], op.Outcome == history.OK
+	if old != nil {
+		old.countHolders(op)
+	}
+	if s.forcesRelease() && isOK {
+		b.canFreeLocks = true
+	}
 
 	switch {
 	case s.survey != nil:
-		s.survey.complete(b, s, op)
-		return true
-	case current.needsOnlyAnswer && !b.sharing.timedOut(op):
-		s.at++
-	case current.mayFail && op.Outcome != history.OK:
-		s.at++
-	case current.mayBeFull:
-		b.restrictions.limitsKeys = b.restrictions.limitsKeys || !hadEffect(op)
-		s.at++
-	case current.isForced:
-		b.canFreeLocks = op.Outcome == history.OK
-		s.at++
-	case s.testsOldLock():
-		s.completeOldLock(b, op)
-	case op.In.F == history.Follow && op.Outcome == history.OK:
-		return s.completeWatch(op)
-	case hadEffect(op) && !s.isStale(op):
+		progressed = s.completeTurn(b, op)
+	case s.mustFree:
+		s.mustFree = false
+	case isOK && op.In.F == history.Follow:
+		progressed = s.completeWatch(b, op)
+	case isOK && op.In.F == history.Poll && old != nil && nextPage(op, old.length) > current.page && s.updatedAt == 0:
+		current.page, progressed = nextPage(op, old.length), true
+	case isOK && current.form == pastRange && !hadEffect(op) && !s.avoidsPast: // the revision is compacted
+		s.avoidsPast = true
+	case s.isMetBy(op):
 		s.learn(op)
-		s.steps[s.at].succeededAt = op.End
+		current.succeededAt = op.End
 		s.at++
 	default:
 		s.fail(b, op)
 	}
-	return s.noteProgress()
+
+	// Without this, a store that fails only now and then would have ever fewer tries for each later step.
+	if progressed || s.at > s.furthest {
+		s.furthest, s.failures, s.hangs = max(s.furthest, s.at), 0, 0
+		return true
+	}
+	return false
 }
 
-// isStale reports whether op, the result of the open step, is a read that had to show the script's update, and did not.
-func (s *script) isStale(op history.Op) bool {
-	switch {
-	case !s.steps[s.at].needsNewValue || op.Outcome != history.OK:
-		return false
-	case op.In.F == history.Poll:
-		return s.offset != history.Absent && op.Out.Value == history.List()
+// isMetBy reports whether op meets the demand of the open step.
+func (s *script) isMetBy(op history.Op) bool {
+	switch d := s.steps[s.at].demand; {
+	case op.Outcome != history.OK:
+		return d == anyResult
+	case d == effect:
+		return hadEffect(op)
+	case d == noValue:
+		return op.Out.Value == history.Absent
+	case d == newValue && op.In.F == history.Poll:
+		return s.offset == history.Absent || op.Out.Value != history.List()
+	case d == newValue:
+		return !slices.Contains(s.oldValues, op.Out.Value)
 	default:
-		return slices.Contains(s.oldValues, op.Out.Value)
+		return true
 	}
 }
 
-// noteProgress reports whether the script has come further than ever before. If so, its failures are forgotten.
-// Otherwise a store that fails only now and then would have ever fewer tries for each later step.
-func (s *script) noteProgress() (progressed bool) {
-	if s.at <= s.furthest {
-		return false
-	}
-	s.furthest, s.failures = s.at, 0
-	return true
-}
-
-// learn records what the later steps need to know of an operation that had an effect.
+// learn records what the later steps need to know of an operation.
 func (s *script) learn(op history.Op) {
-	if !op.In.ReadOnly() {
-		s.hasUpdated, s.updatedAt = true, op.End
-	}
-	if !s.hasUpdated {
+	switch {
+	case !hadEffect(op):
+		return
+	case !op.In.ReadOnly():
+		s.updatedAt = op.End
+	case s.updatedAt == 0:
 		s.oldValues = append(s.oldValues, op.Out.Value)
 	}
 
@@ -215,158 +155,101 @@ func (s *script) learn(op history.Op) {
 		s.offset = op.Out.Value
 	}
 
-	// A watch that waits for a later revision would not deliver this change, and one that keeps failing may wait for
-	// changes that have been compacted. Both start again just before the change.
-	if s.watch != nil && s.revision > 0 && (s.watch.cursor.After >= s.revision || s.failures >= firstRestartAt) {
+	// A watch that waits for a later revision would not deliver this change.
+	if s.watch != nil && s.revision > 0 && (s.watch.cursor.After >= s.revision || s.avoidsPast) {
 		s.watch.cursor.After = s.revision - 1
 	}
 }
 
+// completeTurn takes in an operation of a survey. A node that fails drops out, and the others start over.
+func (s *script) completeTurn(b *Baseline, op history.Op) (progressed bool) {
+	s.survey.add(op)
+	switch n := s.steps[s.at].node; {
+	case op.Outcome == history.OK:
+		s.learn(op)
+		s.at++
+	case b.clients.timedOut(op) && (s.survey.hasFollowers() || s.failures == 0):
+		// One answer may get lost. And where followers are known to refuse, they must not hang.
+		s.noteFailure(b, op)
+		s.restart()
+	default:
+		s.steps = slices.DeleteFunc(s.steps, func(st step) bool { return st.node == n })
+		s.restart()
+		s.furthest = 0
+		return true
+	}
+	return false
+}
+
 // completeWatch takes in a successful operation of a lasting watch, which must reach the script's own change.
-func (s *script) completeWatch(op history.Op) (progressed bool) {
+func (s *script) completeWatch(b *Baseline, op history.Op) (isCatchingUp bool) {
 	before := s.watch.cursor.After
 	s.watch.cursor = cursorAfter(op)
 
 	for change := range op.Out.Value.Changes() {
 		if change.Key == s.key || s.revision > 0 && change.Revision >= s.revision {
 			s.at++
-			return s.noteProgress()
+			return false
 		}
 	}
 	if hadEffect(op) && s.watch.cursor.After > before {
-		return true // it is catching up
+		return true
 	}
 
-	s.noteFailure(op)
+	s.noteFailure(b, op)
 	if s.revision > 0 && s.watch.cursor.After >= s.revision { // the change itself has been compacted
 		s.restart()
 	}
 	return false
 }
 
-// completeOldLock takes in an operation on a lock of the workload's, whose refusal may be right. A lock that may still be
-// held is freed first, as the workload itself does with one that is stuck. If the store never allows that, the script
-// gives up. New keys test the same operations without such doubts.
-func (s *script) completeOldLock(b *Baseline, op history.Op) {
-	isLease, isRefused := b.clients.Object == history.OnLease, op.Outcome == history.Failed
-	isAcquire := op.In.F == history.Acquire
-	isStillHeld := isAcquire && isRefused && s.mayBeHeld
-
-	switch {
-	case s.mustFree && isRefused: // then it should not be held
-		s.mustFree = false
-		s.fail(b, op)
-	case s.mustFree && op.Outcome == history.OK:
-		s.mustFree, s.mayBeHeld = false, false
-	case op.Outcome == history.OK:
-		s.learn(op)
-		s.at++
-		s.mayBeHeld, s.mayBeReleased = false, false
-	case isRefused && !isAcquire && isLease && b.clients.OnVirtualTime: // it may have expired, but not every time
-		s.fail(b, op)
-		s.at--
-		s.mayBeHeld = true
-	case isRefused && !isAcquire && (isLease || s.mayBeReleased):
-		s.at++
-		s.mayBeHeld = true // if the refusal had another reason
-	case isStillHeld && b.canFreeLocks:
-		s.mustFree = true
-	case isStillHeld && !(isLease && b.clients.OnVirtualTime): // on a real clock, a lease may take too long to expire
-		s.at = len(s.steps)
-	default:
-		s.mayBeHeld = s.mayBeHeld || isAcquire && !isRefused
-		s.mayBeReleased = s.mayBeReleased || !isAcquire && !isRefused
-		s.fail(b, op)
-	}
-}
-
-// fail takes in an operation without an effect, and decides where and how the script goes on.
+// fail takes in an operation that did not meet its step, and decides where and how the script goes on.
 func (s *script) fail(b *Baseline, op history.Op) {
-	isStale := s.isStale(op)
-	s.noteFailure(op)
-	s.isWithinLag = isStale && op.Start < s.updatedAt+b.clients.Lag
+	s.noteFailure(b, op)
+	current, old := &s.steps[s.at], b.keys[s.oldKey]
+	isLagging := current.isReadOnly() && op.Outcome == history.OK
+	s.isWithinLag = isLagging && !current.isWatch() && op.Start < s.updatedAt+b.clients.Lag
 
 	// A node that says that only the leader serves a request has answered all that it can.
 	if op.EndedWith(history.NotLeader) {
-		s.steps[s.at].node = ""
+		current.node = ""
 	}
-	if s.steps[s.at].node == "" && op.Outcome != history.OK {
+	if current.node == "" && (op.Outcome != history.OK || s.gap != nil) {
 		s.via = (s.via + 1) % len(b.clients.Nodes)
 	}
 
-	// Starting over would not help a watch that only lags, nor a lock that the script itself may hold. A read that lags
-	// gets one new start, because a late write of the workload's may have brought the old value back.
-	isLagging := op.In.F == history.Watch && op.Outcome == history.OK || isStale && s.failures > firstRestartAt
+	// An election can also fail the last updates of a key, so the history alone does not show that it is full.
+	isOldUpdate := current.stores() && (old != nil || current.form == wideTxn) && s.failures >= len(b.clients.Nodes)
+	if isOldUpdate && old != nil && old.earlyFailedUpdates >= FailuresMin && op.In.F != history.Acquire {
+		b.limitsKeys = true
+	}
+	mayBeHeld := old != nil && old.holders > 0 && op.In.F == history.Acquire && op.Outcome == history.Failed
+	canAwaitExpiry := b.clients.Object == history.OnLease && b.clients.OnVirtualTime
 	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
-	if hasDoubled && !isLagging && !s.testsOldLock() {
+
+	switch {
+	case mayBeHeld && b.canFreeLocks:
+		s.mustFree = true
+	case mayBeHeld && !canAwaitExpiry, isOldUpdate && b.limitsKeys: // new keys have tested the same requests
+		s.at = len(s.steps)
+	case isLagging && (current.isWatch() || s.failures > firstRestartAt):
+		// It only needs time. A read gets one new start, because a late write may have brought the old value back.
+	case hasDoubled && s.gap == nil:
 		s.restart()
 	}
 }
 
-func (s *script) noteFailure(op history.Op) {
-	s.lastFailure, s.failedStep, s.isWithinLag = op, s.steps[s.at], false
+func (s *script) noteFailure(b *Baseline, op history.Op) {
+	s.lastFailure, s.failedAt, s.isWithinLag = op, s.at, false
 	s.due = op.End + min(pauseMin<<min(s.failures, 10), pauseMax)
 	s.failures++
-}
-
-func (s *script) restart() {
-	s.at, s.key, s.value, s.revision = 0, "", history.Absent, 0
-	s.hasUpdated, s.oldValues, s.offset = false, nil, history.Absent
-}
-
-func (s *script) testsOldLock() bool {
-	return s.oldKey != "" && slices.ContainsFunc(s.steps, func(st step) bool { return st.kind.is(history.Acquire) })
-}
-
-// lastSuccess returns when the script last had an effect with an operation that would have met the demand of a step.
-func (s *script) lastSuccess(failed step) (at time.Duration) {
-	for _, other := range s.steps {
-		if other.kind == failed.kind && (failed.node == "" || other.node == failed.node) {
-			at = max(at, other.succeededAt)
-		}
-	}
-	return at
-}
-
-// gap describes the step that last failed. until is when the probe stopped trying.
-func (s *script) gap(b *Baseline, until time.Duration) Gap {
-	failed := s.failedStep
-
-	var what checker.Kind
-	switch {
-	case failed.needsOnlyAnswer:
-		what = Silent
-	case failed.kind.isWatch():
-		what = MuteWatch
-	case failed.needsNewValue && s.lastFailure.Outcome == history.OK:
-		what = StaleNode
-	case failed.kind.isReadOnly() && s.oldKey != "" && failed.node == "":
-		what = Unreadable
-	default:
-		what = NoEffect
+	if op.In.F == history.Transfer && op.Outcome == history.Failed {
+		s.refusals++
 	}
 
-	gap := newGap(what, s.lastFailure, s.failures, until)
-	if what == NoEffect {
-		gap.Function = string(failed.kind)
+	if b.clients.timedOut(op) || s.steps[s.at].isWatch() && op.Outcome == history.OK {
+		s.hangs++
+	} else {
+		s.hangs = 0
 	}
-	if what == NoEffect && s.oldKey == "" {
-		gap.LastSuccess = b.lastSuccess(failed.kind, failed.node)
-	}
-	if what == NoEffect || what == Unreadable {
-		gap.LastSuccess = max(gap.LastSuccess, s.lastSuccess(failed))
-	}
-	if failed.node != "" {
-		gap.Nodes = []history.NodeID{failed.node}
-	}
-	if s.oldKey != "" {
-		gap.Keys, gap.KeyCount = []string{s.oldKey}, 1
-	}
-
-	// Some stores let only the connection that holds a lock release it, and a client replaces its connection after a
-	// failure.
-	isRefused := s.lastFailure.Outcome == history.Failed
-	gap.Unclear = gap.Unclear || isRefused && s.testsOldLock()
-	gap.MayBeFull = isRefused && s.oldKey != "" && failed.kind.stores()
-	return gap
 }

@@ -7,188 +7,193 @@ import (
 	"senkei/history"
 )
 
-// This file composes the steps of a probe's scripts from the kinds of operation that have had an effect.
+// This file composes the steps of a probe's scripts from the forms of request that have had an effect.
 
 // step is one operation of a [script].
 type step struct {
-	kind kind
+	form
+	demand demand
 	// node is the node that must serve the step. If it is empty, any node will do.
 	node history.NodeID
-	// needsOnlyAnswer is set if a refusal will do.
-	needsOnlyAnswer bool
-	// needsNewValue is set for a read that must return something else than the reads before the script's first update.
-	needsNewValue bool
-	// mayFail is set for the read of a key without a value, if the store may take that for an error.
-	mayFail bool
-	// mayBeFull is set for the update of a key that seemed full. If it has no effect, the store limits its keys.
-	mayBeFull bool
-	// isForced is set for a release by another client than the holder. The store may refuse it.
-	isForced bool
+	// prefix is that of a range read. If it is empty, the script's key is the prefix.
+	prefix string
 
-	succeededAt time.Duration // when the step last had an effect, or 0
-	failures    []history.Op  // the latest attempt on each node and key, if it failed
+	page        int64         // the offset up to which a poll has read an old log
+	succeededAt time.Duration // when the step was last met, or 0
 }
 
-// stepsOf returns a step for each of the kinds that has had an effect.
-func (b *Baseline) stepsOf(kinds ...kind) (steps []step) {
-	for _, k := range kinds {
-		if b.kinds[k] != nil {
-			steps = append(steps, step{kind: k})
+// demand says which result meets a step.
+type demand int
+
+const (
+	effect    demand = iota // see [hadEffect]
+	success                 // with or without an effect
+	anyResult               // the store may refuse the request by design
+	newValue                // a read returns something else than the reads before the script's first update
+	noValue                 // a read finds that the key is deleted
+)
+
+// stepsOf returns a step for each of the functions whose plain form has had an effect.
+func (b *Baseline) stepsOf(functions ...history.Func) (steps []step) {
+	for _, f := range functions {
+		steps = append(steps, b.stepsOfForms(form{function: f})...)
+	}
+	return steps
+}
+
+// stepsOfForms returns a step for each of the forms that has worked.
+func (b *Baseline) stepsOfForms(forms ...form) (steps []step) {
+	for _, f := range forms {
+		if b.samples[f] != nil {
+			steps = append(steps, step{form: f})
 		}
 	}
 	return steps
 }
 
-// kindsToAnswer returns the kinds of operation that perhaps only the leader serves, but that the other nodes are known
-// not to leave waiting: at most one that reads, and one that stores.
-func (b *Baseline) kindsToAnswer() (kinds []kind) {
-	reads, updates := b.stepsOf(readingKinds...), b.stepsOf(storingKinds...)
-	for _, steps := range [][]step{reads, updates} {
-		if len(steps) == 0 || b.clients.AskLeader || b.sharing.isShared(steps[0].kind) {
-			continue
-		}
-
-		// A follower that refuses reads may still hold updates back until it leads.
-		k := steps[0].kind
-		isRefused := b.sharing.followersAnswer() && (k.isReadOnly() || len(reads) == 0)
-		if isRefused || b.sharing.seemsShared(k) {
-			kinds = append(kinds, k)
-		}
+// demanding gives the steps another demand, and returns them.
+func demanding(d demand, steps []step) []step {
+	for i := range steps {
+		steps[i].demand = d
 	}
-	return kinds
+	return steps
 }
 
-// pin returns the steps, of which node n must serve those that it owes.
-func (b *Baseline) pin(n history.NodeID, steps []step) []step {
-	steps = slices.Clone(steps)
+// pin joins lists of steps on key, and makes node n serve those that it owes. key is empty for a new key.
+func (b *Baseline) pin(n history.NodeID, key string, lists ...[]step) []step {
+	steps := slices.Concat(lists...)
 	for i := range steps {
-		if b.owes(n, steps[i].kind) {
+		if b.owes(n, steps[i].form, key) {
 			steps[i].node = n
 		}
 	}
 	return steps
 }
 
-// pinOnKey is like pin, for steps on the given key. It is empty for a new key.
-func (b *Baseline) pinOnKey(n history.NodeID, key string, steps []step) []step {
-	if !b.holds(n, key) {
-		return steps
-	}
-	return b.pin(n, steps)
-}
-
-// readsThrough returns the steps that read key through each of the nodes that owes that. If none does, any node may
-// serve them.
-func (b *Baseline) readsThrough(key string, nodes ...history.NodeID) (steps []step) {
-	reads := b.stepsOf(readingKinds...)
+// throughEach returns the steps for each of the nodes that owes one of them. If none does, any node may serve them once.
+func throughEach(nodes []history.NodeID, stepsThrough func(history.NodeID) []step) (lists [][]step) {
 	for _, n := range nodes {
-		if b.OwesReads(n) && b.holds(n, key) {
-			steps = append(steps, b.pin(n, reads)...)
+		if steps := stepsThrough(n); slices.ContainsFunc(steps, func(s step) bool { return s.node != "" }) {
+			lists = append(lists, steps)
 		}
 	}
-	if len(steps) == 0 {
-		return reads
+	if len(lists) == 0 {
+		return [][]step{stepsThrough("")}
+	}
+	return lists
+}
+
+// inTurn repeats steps on key through the nodes, one after another, as [throughEach] says.
+func (b *Baseline) inTurn(nodes []history.NodeID, key string, steps []step) []step {
+	return slices.Concat(throughEach(nodes, func(n history.NodeID) []step { return b.pin(n, key, steps) })...)
+}
+
+// readSteps returns the steps that read key through the nodes.
+func (b *Baseline) readSteps(key string, mayBeEmpty bool, nodes ...history.NodeID) []step {
+	steps := b.inTurn(nodes, key, b.stepsOf(reading...))
+	if mayBeEmpty && !b.readsEmptyKeys {
+		return demanding(anyResult, steps)
 	}
 	return steps
 }
 
-// emptyReadsThrough is like readsThrough, for a key that may have no value.
-func (b *Baseline) emptyReadsThrough(key string, nodes ...history.NodeID) []step {
-	steps := b.readsThrough(key, nodes...)
-	for i := range steps {
-		steps[i].mayFail = !b.readsEmptyKeys
-	}
-	return steps
-}
-
-// updatesThrough returns the steps that use every kind of operation on key through node n, except lasting watches. The
-// updates are read back through the given readers.
-func (b *Baseline) updatesThrough(n history.NodeID, key string, readers ...history.NodeID) []step {
-	steps := b.pinOnKey(n, key, b.stepsOf(storingKinds...))
-	if b.kinds[kind(history.Watch)] != nil {
+// updateSteps returns the steps that use every form of update on key through node n, and read the result back through
+// the given readers.
+func (b *Baseline) updateSteps(key string, n history.NodeID, readers ...history.NodeID) []step {
+	steps := b.pin(n, key, b.stepsOf(storing...))
+	if watch := b.stepsOf(history.Watch); len(watch) > 0 {
 		// A watch starts just before the latest change. The second write keeps that from being revision 0, to which
 		// stores give special meanings.
-		steps = append(steps, b.pinOnKey(n, key, b.stepsOf(kind(history.Write), kind(history.Watch)))...)
+		steps = append(steps, b.pin(n, key, b.stepsOf(history.Write), watch)...)
 	}
 
 	// The checker rejects a stale read, unless the store may lag. Then the script itself waits for the update to show.
-	for _, read := range b.readsThrough(key, readers...) {
-		read.needsNewValue = b.clients.Lag > 0 && b.HasStored()
-		steps = append(steps, read)
+	stored, removed := b.readSteps(key, false, readers...), b.readSteps(key, true, n)
+	if b.clients.Lag > 0 && b.HasStored() {
+		stored = demanding(newValue, stored)
+		if b.readsEmptyKeys && len(b.stepsOf(history.Delete)) > 0 {
+			removed = demanding(noValue, removed)
+		}
 	}
-
-	if removals := b.stepsOf(removingKinds...); len(removals) > 0 {
-		steps = slices.Concat(steps, b.pinOnKey(n, key, removals), b.emptyReadsThrough(key, n))
+	steps = append(steps, stored...)
+	removals := b.pin(n, key, b.stepsOf(removing...))
+	if len(removals) > 0 {
+		steps = slices.Concat(steps, removals, removed)
 	}
 
 	// Locks and IDs cannot be read. Only a second round shows that the store has kept the updates of the first.
-	if len(b.stepsOf(readingKinds...)) == 0 {
-		steps = slices.Repeat(steps, 2)
+	staysLocked := len(removals) == 0 && len(b.stepsOf(history.Acquire)) > 0
+	if len(stored) == 0 && !staysLocked {
+		return slices.Repeat(steps, 2)
 	}
 	return steps
-}
-
-// newKeySteps returns the steps that test node n on a new key.
-func (b *Baseline) newKeySteps(n history.NodeID) []step {
-	return append(b.emptyReadsThrough("", n), b.updatesThrough(n, "", n)...)
 }
 
 // oldKeySteps returns the steps that test one of the workload's keys.
 //
 // They first read the key through every node, because it may have been damaged since its final read, and an update
 // could repair it. Updating it through every node too would take too long. So they use the nodes that have left a failure
-// on the key or, if none has, node n.
-func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
-	all := b.clients.Nodes
+// on the key or, if none has, node n. A brief test only writes the key, and repeats the functions that failed.
+func (b *Baseline) oldKeySteps(key string, n history.NodeID, isBrief bool) []step {
+	k, all := b.keys[key], b.clients.Nodes
 	updaters := slices.DeleteFunc(slices.Clone(all), func(n history.NodeID) bool {
-		return !b.keys[key].hasFailureOn(n) || !b.sharing.updates.isShared
+		return !slices.ContainsFunc(k.failures, func(a attempt) bool { return a.node == n && b.owes(n, a.form, key) })
 	})
 	if len(updaters) == 0 {
 		updaters = []history.NodeID{n}
 	}
 
-	steps := b.oldKeyReads(key)
-	if b.restrictions.limitsKeys {
-		return steps
-	}
-
+	var updates []step
 	for _, updater := range updaters {
-		steps = append(steps, b.updatesThrough(updater, key, all...)...)
+		updates = append(updates, b.updateSteps(key, updater, all...)...)
+	}
+	if isBrief {
+		updates = slices.DeleteFunc(updates, func(s step) bool {
+			hasFailed := slices.ContainsFunc(k.failures, func(a attempt) bool { return a.form == s.form })
+			return s.function != history.Write && !hasFailed
+		})
+	}
+	return append(b.readSteps(key, k.updates == 0, all...), updates...)
+}
+
+// rangeSteps returns the step that reads the keys with the prefix, if the store has range reads.
+func (b *Baseline) rangeSteps(prefix string) []step {
+	steps := b.stepsOf(history.Range)
+	for i := range steps {
+		steps[i].prefix = prefix
 	}
 	return steps
 }
 
-// oldKeyReads returns the steps that read one of the workload's keys through every node.
-func (b *Baseline) oldKeyReads(key string) []step {
-	if !b.keys[key].isWritten {
-		return b.emptyReadsThrough(key, b.clients.Nodes...)
+// variantSteps returns the steps that repeat the remaining forms: those that are not plain, or have several keys.
+func (b *Baseline) variantSteps() []step {
+	steps := demanding(success, b.stepsOfForms(emptyDelete, creatingCAS, mismatchedCAS)) // the checker judges the answers
+
+	// The write tells the newest revision, and some stores take an empty range for an error.
+	if ranges := append(b.rangeSteps(""), demanding(success, b.stepsOfForms(pastRange))...); len(ranges) > 0 {
+		steps = slices.Concat(steps, b.stepsOf(history.Write), ranges)
 	}
-	return b.readsThrough(key, b.clients.Nodes...)
+	for _, batch := range b.stepsOfForms(form{function: history.Batch}, deletingBatch) {
+		steps = append(append(steps, batch), b.rangeSteps(groupOf(b.samples[batch.form][0]))...)
+	}
+	return append(steps, b.stepsOfForms(wideTxn, wideRead)...)
 }
 
-// canProbeBriefly reports whether [Baseline.briefKeySteps] suit the store. Its keys must be registers that take further
-// writes. Its reads must not lag, because only an update tells a node that lags from one that is stuck.
-func (b *Baseline) canProbeBriefly() bool {
-	isPlainRegister := b.kinds[kind(history.Write)] != nil && b.kinds[kind(history.Watch)] == nil
-	return isPlainRegister && !b.restrictions.limitsKeys && b.clients.Lag == 0
-}
+// surveySteps returns the steps with which the nodes take turns at a request, to make a streak; see [sharing].
+func (b *Baseline) surveySteps(request step) (steps []step) {
+	turn := []step{request}
+	if request.function == history.Acquire {
+		turn = b.stepsOf(history.Acquire, history.Release)
+	}
 
-// briefKeySteps is like oldKeySteps, but demands only those updates that have left a failure on the key. If none has, it
-// demands one write through node n, because a fault may damage a key that the workload has left.
-func (b *Baseline) briefKeySteps(key string, n history.NodeID) []step {
-	var updates []step
-	for _, f := range b.keys[key].failures {
-		kinds := []kind{f.kind}
-		switch {
-		case f.kind.isReadOnly():
-			continue
-		case f.kind.is(history.CAS): // it needs a value that the script knows
-			kinds = []kind{kind(history.Write), f.kind}
+	for _, n := range b.clients.Nodes {
+		// If followers leave requests waiting, it would take too long to ask them all.
+		hasServed := slices.ContainsFunc(slices.Concat(reading, storing), func(f history.Func) bool { return b.served(f, n) })
+		if hasServed || b.sharingOf(request.form).hasFollowers() {
+			for _, s := range turn {
+				steps = append(steps, step{form: s.form, node: n})
+			}
 		}
-		updates = append(updates, b.pinOnKey(f.node, key, b.stepsOf(kinds...))...)
 	}
-	if len(updates) == 0 {
-		updates = b.pinOnKey(n, key, b.stepsOf(kind(history.Write)))
-	}
-	return append(b.oldKeyReads(key), updates...)
+	return slices.Repeat(steps, switchesMin+1)
 }

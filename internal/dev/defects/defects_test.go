@@ -344,10 +344,27 @@ func TestBatchesAndRangeReadsMustWorkAgainAfterTheFaults(t *testing.T) {
 						return
 					}
 					require.NotEqual(t, checker.Valid, got.Status)
-					require.Contains(t, got.Reason, fmt.Sprintf("No %s through n2 had an effect", f))
+					require.Contains(t, got.Reason, fmt.Sprintf("No %s through n2 ", f))
 				})
 			}
 		}
+	}
+}
+
+func TestRequestsThatChangeNothingMustWorkAgainAfterTheFaults(t *testing.T) {
+	for f, w := range map[history.Func]workloads.Workload{history.CAS: workloads.Register(), history.Delete: workloads.Delete()} {
+		s := NewStore(None)
+		c := newCluster(s)
+		c.serve = func(r Request) (history.Output, error) {
+			out, err := s.Do(r)
+			if r.F == f && r.At > RunTime && !hasEffect(r.Input, out) {
+				return history.Output{}, errInternal
+			}
+			return out, err
+		}
+
+		got := c.run(t, harness.Test{Rate: 200}, w, kill(time.Second, "n2")).Checks
+		require.Equal(t, checker.Invalid, got.Status, "%s: %s", f, got.Reason)
 	}
 }
 
