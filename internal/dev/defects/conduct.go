@@ -75,7 +75,7 @@ func (s *GeneratedStore) findLastingDamage(promised contract) string {
 	// From here on, the flaw is the only cause of a failure.
 	s.now += time.Hour
 	s.design.Oddities = slices.DeleteFunc(slices.Clone(s.design.Oddities), func(o Oddity) bool {
-		return o == LostAnswers || o == LaggingReads || o == LaggingWatches
+		return o == LostAnswers || o == LaggingReads || o == LaggingWatches || o == ExpiringSessions
 	})
 	return cmp.Or(s.findRepeatedFailure(promised), s.findFailureOnNewKeys(), s.findUnreadableKey())
 }
@@ -111,7 +111,7 @@ func (s *GeneratedStore) findRepeatedFailure(promised contract) string {
 	for _, c := range s.calls {
 		r := s.resend(c.Request)
 		isSameKind := func(w *Call) bool {
-			return w.F == r.F && w.ReadOnly() == r.ReadOnly() && s.resend(w.Request).Node == r.Node
+			return w.F == r.F && w.ReadOnly() == r.ReadOnly() && s.isOfFlawedForm(w.Input) && s.resend(w.Request).Node == r.Node
 		}
 		if c.departure == noDeparture || !s.isHit(r) || !slices.ContainsFunc(working, isSameKind) {
 			continue
@@ -163,7 +163,7 @@ func (s *GeneratedStore) findUnreadableKey() string {
 	changed := map[string]bool{}
 	for _, c := range s.calls {
 		for _, m := range steps(c.Input) {
-			changed[m.Key] = changed[m.Key] || c.Err == nil && hasEffect(c.Input, c.Output) && !m.F.Looks()
+			changed[m.Key] = changed[m.Key] || c.Err == nil && hasEffect(c.Input, c.Output) && !m.F.Looks() && !m.F.SpansKeys()
 		}
 	}
 

@@ -94,10 +94,10 @@ func steps(in history.Input) []history.Micro {
 	return []history.Micro{{F: in.F, Key: in.Key, Value: in.Value}}
 }
 
-// keysOf returns the keys of a request. A lasting watch has none.
+// keysOf returns the keys of a request. Lasting watches, batches and range reads have none.
 func keysOf(in history.Input) (keys []string) {
 	for _, m := range steps(in) {
-		if m.F != history.Follow && !slices.Contains(keys, m.Key) {
+		if !m.F.SpansKeys() && !slices.Contains(keys, m.Key) {
 			keys = append(keys, m.Key)
 		}
 	}

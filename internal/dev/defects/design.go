@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/internal/check/changes"
 	"senkei/workloads"
 )
 
@@ -82,7 +83,17 @@ const (
 	LaggingWatches  Oddity = "lagging watches"         // lasting watches deliver changes seconds late
 	OwnedLocks      Oddity = "owned locks"             // only the client that holds a lock can release it
 	LaggingReads    Oddity = "lagging reads"           // followers serve old data, which the store's promise allows
+
+	Pages            Oddity = "pages"             // a poll returns at most pageSize entries
+	SlowStatus       Oddity = "slow status"       // the status comes to take most of the clients' time-out
+	StandIns         Oddity = "stand-ins"         // two nodes serve each key, and a third stands in while one is away
+	Spare            Oddity = "a spare"           // one node serves nothing, until it swaps roles with a killed one
+	DescribedSpare   Oddity = "a described spare" // the same, and its refusals have the rule not-leader
+	ExpiringSessions Oddity = "expiring sessions" // a client that was idle for sessionTime is refused for good
+	CreditLimit      Oddity = "a credit limit"    // a transfer is refused if it overdraws an account too far
 )
+
+const pageSize = 3
 
 // Has reports whether the store has the oddity.
 func (d Design) Has(o Oddity) bool { return slices.Contains(d.Oddities, o) }
@@ -116,10 +127,29 @@ const (
 	AllReads      Operations = "read-only requests"
 	AllUpdates    Operations = "updates"
 	NoOperations  Operations = "a timer" // only for Exit, which then needs no request
+
+	Creations       Operations = "compare-and-sets that create a key"
+	DeletingBatches Operations = "batches with a delete"
+	PastRanges      Operations = "range reads at a given revision"
+	OldWatches      Operations = "watches that resume from before the flaw"
+	LaterPages      Operations = "polls beyond the first page"
 )
 
-func (o Operations) include(in history.Input) bool {
+// include reports whether o selects a request. onset is the store's revision when its flaw began.
+func (o Operations) include(in history.Input, onset uint64) bool {
 	switch o {
+	case Creations:
+		return in.F == history.CAS && in.Expect == history.Absent
+	case DeletingBatches:
+		isDelete := func(u changes.Update) bool { return u.Value == history.Absent }
+		return in.F == history.Batch && slices.ContainsFunc(changes.ParseBatch(in.Value), isDelete)
+	case PastRanges:
+		q, _ := changes.ParseQuery(in.Value)
+		return in.F == history.Range && q.Revision > 0
+	case OldWatches:
+		return in.F == history.Follow && in.Value.Cursor().After < onset
+	case LaterPages:
+		return in.F == history.Poll && integer(in.Value) >= pageSize
 	case AllOperations:
 		return true
 	case AllReads:
@@ -156,7 +186,14 @@ const (
 	Empty     Symptom = "an empty answer"
 	Stale     Symptom = "a stale answer"   // from the state at the onset
 	Garbled   Symptom = "a garbled answer" // an update without a result stores a garbled value
+
+	RepeatedRow Symptom = "a repeated row"           // only for range reads
+	ForeignRow  Symptom = "a row outside the prefix" // likewise
 )
+
+func (s Symptom) isWrongAnswer() bool {
+	return slices.Contains([]Symptom{Empty, Stale, Garbled, RepeatedRow, ForeignRow}, s)
+}
 
 // Generate returns the design for a seed.
 func Generate(seed uint64) Design {
@@ -177,6 +214,7 @@ func Generate(seed uint64) Design {
 		}
 	}
 
+	d.drawSpecialties(rand.New(rand.NewPCG(seed, 0x5bec1a1)))
 	d.drawDescription(rng)
 
 	// An owned lock rightly refuses for good once its holder has left, which no client can tell from a flaw.
@@ -184,6 +222,59 @@ func Generate(seed uint64) Design {
 		d.Oddities = append(d.Oddities, OwnedLocks)
 	}
 	return d
+}
+
+// drawSpecialties adds the oddities and flaws that suit only some workloads or clusters.
+func (d *Design) drawSpecialties(rng *rand.Rand) {
+	add := func(o Oddity, suits bool, oneIn int) {
+		if rng.IntN(oneIn) == 0 && suits {
+			d.Oddities = append(d.Oddities, o)
+		}
+	}
+	add(Pages, d.Workload.Object == history.OnLog, 2)
+	add(CreditLimit, d.Workload.Object == history.OnBank, 2)
+	add(SlowStatus, !d.Has(NoStatus) && !d.Has(ClientsRedirect), 10)
+	add(ExpiringSessions, true, 10)
+
+	// Where requests move between the nodes, no client can tell a flaw of one node from the design.
+	hasRoles := slices.ContainsFunc([]Oddity{Gateways, FollowersRefuse, FollowersRead, ClientsRedirect}, d.Has)
+	canMove := len(d.Nodes) > 1 && !hasRoles && (d.Flaw == nil || d.Flaw.Node == "")
+	moves := pick(rng, StandIns, StandIns, Spare, DescribedSpare)
+	add(moves, canMove && (moves != StandIns || d.Workload.Object != history.OnStore), 8) // a transaction has no single owner
+
+	// A range read in the middle of a shared revision would miss the rest of it.
+	if rng.IntN(4) > 0 && !d.Has(SharedRevisions) {
+		d.Options.With = d.Workload.Extras
+	}
+
+	if narrow := d.narrowFlaws(rng); d.Flaw != nil && rng.IntN(len(narrow)+3) >= 3 {
+		f := pick(rng, narrow...)
+		d.Flaw.Operations, d.Flaw.Keys, d.Flaw.Symptom = f.Operations, f.Keys, f.Symptom
+	}
+}
+
+// narrowFlaws returns the flaws that hit only one form of the design's requests. They have no node and no times.
+func (d Design) narrowFlaws(rng *rand.Rand) (flaws []Flaw) {
+	failure := pick(rng, Error, Refusal, Hang)
+	add := func(suits bool, o Operations, keys KeyScope, symptoms ...Symptom) {
+		for _, s := range symptoms {
+			if suits {
+				flaws = append(flaws, Flaw{Operations: o, Keys: keys, Symptom: s})
+			}
+		}
+	}
+	has := func(f history.Func) bool {
+		return slices.Contains(d.Workload.Functions, f) || slices.Contains(d.Options.With, f)
+	}
+
+	add(has(history.CAS), Creations, AllKeys, failure)
+	add(has(history.Follow), OldWatches, AllKeys, failure)
+	add(has(history.Batch), DeletingBatches, AllKeys, failure)
+	add(has(history.Range), PastRanges, AllKeys, failure)
+	add(has(history.Range), Operations(history.Range), AllKeys, Empty, Stale, RepeatedRow, ForeignRow)
+	add(has(history.Delete) && d.Has(LaggingReads), Operations(history.Delete), AllKeys, Empty, Stale)
+	add(d.Has(Pages), LaterPages, OldKeys, failure, Garbled)
+	return flaws
 }
 
 // drawDescription draws what the user tells Senkei about the store.
@@ -198,7 +289,7 @@ func (d *Design) drawDescription(rng *rand.Rand) {
 
 	// A weaker promise takes other paths through the harness, but excuses no outage. It may excuse a wrong answer, which
 	// the record could not tell, so only stores with right answers make one.
-	mayAnswerWrongly := d.Has(LaggingReads) || d.Flaw != nil && slices.Contains([]Symptom{Empty, Stale, Garbled}, d.Flaw.Symptom)
+	mayAnswerWrongly := d.Has(LaggingReads) || d.Flaw != nil && d.Flaw.Symptom.isWrongAnswer()
 	if mayAnswerWrongly {
 		return
 	}

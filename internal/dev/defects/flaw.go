@@ -69,7 +69,7 @@ func (s *GeneratedStore) isFlawed(n history.NodeID) bool {
 
 // isHit reports whether the flaw applies to a request now.
 func (s *GeneratedStore) isHit(r Request) bool {
-	if !s.isFlawed(r.Node) || !s.design.Flaw.Operations.include(r.Input) {
+	if !s.isFlawed(r.Node) || !s.isOfFlawedForm(r.Input) {
 		return false
 	}
 
@@ -83,6 +83,10 @@ func (s *GeneratedStore) isHit(r Request) bool {
 	default:
 		return slices.ContainsFunc(keysOf(r.Input), func(key string) bool { return s.flaw.keys[key] })
 	}
+}
+
+func (s *GeneratedStore) isOfFlawedForm(in history.Input) bool {
+	return s.design.Flaw.Operations.include(in, s.revisionAt(s.flaw.onset))
 }
 
 // exitIfDue stops the nodes whose flaw is a timer. The timer begins again with each start.
@@ -106,6 +110,11 @@ func (s *GeneratedStore) exit(n history.NodeID) {
 
 // mishandle serves a call with the flaw's symptom.
 func (s *GeneratedStore) mishandle(c *Call) {
+	if c.F == history.Range && s.design.Flaw.Symptom.isWrongAnswer() {
+		s.falsifyRange(c)
+		return
+	}
+
 	c.departure = denied
 	switch s.design.Flaw.Symptom {
 	case Error:
@@ -135,6 +144,12 @@ func (s *GeneratedStore) answerFromPast(c *Call, at time.Duration) {
 		if c.Output == s.follow(c.Request, present) {
 			c.departure = noDeparture
 		}
+		return
+	}
+
+	if c.F == history.Batch {
+		s.revision++
+		c.Output, c.departure = history.Output{Revision: s.revision}, falsified
 		return
 	}
 

@@ -18,12 +18,17 @@ type generatedCluster struct {
 	design Design
 	store  *GeneratedStore
 	open   map[history.Process]*Call
+
+	timeout time.Duration // of the latest action
 }
 
 // observedCluster is a generatedCluster whose nodes say who leads.
 type observedCluster struct{ *generatedCluster }
 
 func (c observedCluster) Status(_ context.Context, n history.NodeID) (cluster.Status, error) {
+	if c.design.Has(SlowStatus) && c.Now() > MainTime/2 && 0 < c.timeout && c.timeout < Timeout*2/3 {
+		return cluster.Status{}, context.DeadlineExceeded
+	}
 	return c.store.Status(n)
 }
 
@@ -34,7 +39,11 @@ func newGeneratedCluster(d Design) *generatedCluster {
 func (c *generatedCluster) Name() string            { return harness.Virtual }
 func (c *generatedCluster) Nodes() []history.NodeID { return c.design.Nodes }
 func (c *generatedCluster) Now() time.Duration      { return c.events.now }
-func (c *generatedCluster) Act(a *cluster.Action)   { c.events.Act(a) }
+
+func (c *generatedCluster) Act(a *cluster.Action) {
+	c.timeout = a.Timeout
+	c.events.Act(a)
+}
 
 func (c *generatedCluster) Offers(cluster.System) cluster.Offers {
 	return cluster.Offer(cluster.CanKill, cluster.CanInspect, cluster.CanCutLinks, cluster.CanTestLinks,

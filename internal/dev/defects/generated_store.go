@@ -50,8 +50,10 @@ type GeneratedStore struct {
 	nodes     map[history.NodeID]*server
 	leader    history.NodeID
 	term      uint64
-	electedAt time.Duration   // no node serves before
-	moves     []time.Duration // when the leader is still going to step down
+	electedAt time.Duration                     // no node serves before
+	moves     []time.Duration                   // when the leader is still going to step down
+	spare     history.NodeID                    // if the design has one
+	sessions  map[history.Process]time.Duration // when each was last used
 
 	data     database
 	log      []logEntry // the changes of registers, by revision
@@ -82,7 +84,7 @@ func NewGeneratedStore(d Design) *GeneratedStore {
 	s := &GeneratedStore{
 		design: d, rng: rng, lag: between(rng, 500*time.Millisecond, briefMax),
 		nodes: map[history.NodeID]*server{}, leader: d.Nodes[len(d.Nodes)-1], term: 1, data: database{},
-		holders: map[string]history.Process{},
+		holders: map[string]history.Process{}, spare: d.Nodes[0], sessions: map[history.Process]time.Duration{},
 	}
 	for _, n := range d.Nodes {
 		s.nodes[n] = &server{}
@@ -167,7 +169,7 @@ func (s *GeneratedStore) admit(r Request) error {
 	case r.Node != s.leader && s.needsLeader(r.Input):
 		return errNotLeader
 	default:
-		return nil
+		return s.refuseByDesign(r)
 	}
 }
 
@@ -177,8 +179,13 @@ func (s *GeneratedStore) needsLeader(in history.Input) bool {
 
 // perform serves a request correctly.
 func (s *GeneratedStore) perform(r Request) (history.Output, error) {
-	if r.F == history.Follow {
+	switch r.F {
+	case history.Follow:
 		return s.follow(r, present), nil
+	case history.Batch:
+		return s.batch(r), nil
+	case history.Range:
+		return s.readRange(r, s.revision)
 	}
 
 	if r.F == history.Release && s.design.Has(OwnedLocks) && !s.isSameClient(r.Client, s.holders[r.Key]) {
@@ -194,6 +201,10 @@ func (s *GeneratedStore) perform(r Request) (history.Output, error) {
 	out, err := all.apply(r)
 	if err == nil && hasEffect(r.Input, out) {
 		s.commit(r, all)
+	}
+	if r.F == history.Poll && s.design.Has(Pages) {
+		entries := slices.Collect(out.Value.Elements())
+		out.Value = history.List(entries[:min(len(entries), pageSize)]...)
 	}
 	return out, err
 }
@@ -293,7 +304,7 @@ func (s *GeneratedStore) replaceLostLeader() {
 // Kill stops the nodes.
 func (s *GeneratedStore) Kill(nodes ...history.NodeID) {
 	for _, n := range nodes {
-		s.nodes[n].isDown = true
+		s.nodes[n].isDown, s.spare = true, n
 	}
 
 	behindGateways := s.design.Has(Gateways) && slices.Contains(nodes, s.leader)

@@ -93,6 +93,60 @@ func TestRareStores(t *testing.T) {
 	}
 }
 
+// TestNarrowFlawsAndOddDesigns runs each flaw that hits only one form of request, and each design that refuses requests
+// for good. The fault comes last, so that only the end of the run can show its effects.
+func TestNarrowFlawsAndOddDesigns(t *testing.T) {
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	const ranges = Operations(history.Range)
+	log, register, watch := workloads.Log(), workloads.Register(), workloads.LastingWatch()
+
+	for name, c := range map[string]struct {
+		workload workloads.Workload
+		oddity   Oddity
+		flaw     Flaw
+		want     checker.Status
+	}{
+		"later pages are garbled":      {log, Pages, Flaw{Operations: LaterPages, Symptom: Garbled}, invalid},
+		"later pages fail":             {log, Pages, Flaw{Operations: LaterPages, Symptom: Error}, invalid},
+		"later pages fail late":        {log, Pages, Flaw{Operations: LaterPages, Symptom: Error, Delay: delayMax}, invalid},
+		"later pages fail on one node": {log, Pages, Flaw{Operations: LaterPages, Symptom: Error, Node: "n2"}, unknown},
+		"no key can be created":        {register, "", Flaw{Operations: Creations, Symptom: Error}, invalid},
+		"one node hangs at a creation": {register, "", Flaw{Operations: Creations, Symptom: Hang, Node: "n2"}, invalid},
+		"no watch resumes":             {watch, "", Flaw{Operations: OldWatches, Symptom: Error}, unknown},
+		"no batch deletes":             {watch, "", Flaw{Operations: DeletingBatches, Symptom: Error}, invalid},
+		"ranges have no past":          {watch, "", Flaw{Operations: PastRanges, Symptom: Error}, invalid},
+		"ranges are empty":             {watch, "", Flaw{Operations: ranges, Symptom: Empty}, invalid},
+		"ranges are stale":             {watch, "", Flaw{Operations: ranges, Symptom: Stale}, invalid},
+		"ranges repeat a row":          {watch, "", Flaw{Operations: ranges, Symptom: RepeatedRow}, invalid},
+		"ranges have a foreign row":    {watch, "", Flaw{Operations: ranges, Symptom: ForeignRow}, invalid},
+		"deletes are ignored":          {workloads.Delete(), LaggingReads, Flaw{Operations: "delete", Symptom: Empty}, invalid},
+
+		"batches and ranges":       {watch, "", Flaw{}, valid},
+		"pages":                    {log, Pages, Flaw{}, valid},
+		"a slow status":            {register, SlowStatus, Flaw{}, valid},
+		"stand-ins":                {register, StandIns, Flaw{}, valid},
+		"a spare":                  {register, Spare, Flaw{}, unknown},
+		"a spare, with the remedy": {register, DescribedSpare, Flaw{}, valid},
+		"expiring sessions":        {register, ExpiringSessions, Flaw{}, valid},
+		"a credit limit":           {workloads.Bank(), CreditLimit, Flaw{}, valid},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := Design{
+				Seed: 1, Workload: c.workload, Nodes: nodes, Oddities: []Oddity{c.oddity}, Consistency: "linearizable",
+				Options: workloads.Options{Clients: 6, Keys: 1, OpsPerKey: 30, Rate: 50, With: c.workload.Extras},
+				Faults:  []Fault{{Kind: Kill, Targets: nodes[1:2], At: MainTime - time.Second}},
+			}
+			if c.flaw.Symptom != "" {
+				c.flaw.Keys, c.flaw.Trigger = AllKeys, Kill
+				d.Flaw = &c.flaw
+			}
+			_, got := runGenerated(t, d)
+			require.Equal(t, c.want, got.Status, got.Reason)
+		})
+	}
+}
+
 func allows(c Conduct, verdict checker.Status) bool {
 	switch c {
 	case Broken, Wrong:
@@ -128,7 +182,7 @@ func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
 		Nodes: d.Nodes, Roles: c.Roles(), Direct: true, AsksLeader: d.Has(ClientsRedirect),
 		Promised: d.Consistency, Crash: d.Crash, StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.StoreWideRevisions,
 		Clients: d.Options.Clients, Keys: d.Options.Keys, OpsPerKey: d.Options.OpsPerKey, Rate: d.Options.Rate,
-		ValueBytes: d.Options.ValueBytes, Without: d.Options.Without,
+		ValueBytes: d.Options.ValueBytes, With: d.Options.With, Without: d.Options.Without,
 		Profile: "generated", // the user did not choose the faults' targets
 		Time:    harness.Duration(MainTime), OpTimeout: harness.Duration(Timeout), Recover: harness.Duration(RecoveryTime),
 	}

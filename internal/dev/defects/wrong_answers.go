@@ -31,7 +31,7 @@ func (p contract) findWrongAnswer(suspects, calls []*Call) *Call {
 		if c.departure != falsified {
 			continue
 		}
-		if isWrongWatch(c, calls, p) {
+		if isWrongWatch(c, calls, p) || isWrongRange(c, calls, p) {
 			return c
 		}
 		for _, key := range keysOf(c.Input) {
