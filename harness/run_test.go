@@ -261,6 +261,7 @@ func TestRefusingAfterRestartIsInvalid(t *testing.T) {
 	golden.Says(t, r.Checks.Summary)
 	golden.Says(t, r.Reason)
 	require.Greater(t, h.Ops[len(h.Ops)-1].Start, time.Minute, "it has a minute to recover")
+	require.Less(t, r.Facts.Outage.To, 10*time.Second, "the facts are about the start of the outage")
 }
 
 func TestHangingAfterRestartIsInvalid(t *testing.T) {

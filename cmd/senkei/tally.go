@@ -65,7 +65,7 @@ func (v *verdictText) addExamples(all ...exampleRun) {
 		v.addExample(all[0])
 		all = all[1:]
 		if len(all) > 0 {
-			v.addHint("--verbose explains %s of failure.", textfmt.Count(len(all), "more kind"))
+			v.addHint("--verbose explains %s.", textfmt.Count(len(all), "more symptom"))
 		}
 	}
 	for _, e := range all {

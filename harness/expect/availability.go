@@ -60,7 +60,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		e.Caveats = append(e.Caveats,
 			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
 	}
-	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(ProbablyLost), a.Roles.For(a.Nodes)), e.Caveats...)
+	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(ProbablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
 	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
 
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
@@ -363,8 +363,11 @@ func (s *serviceStats) neverRecovered() (sentences []string) {
 // describedTimeMin is the shortest time whose writes are worth a sentence.
 const describedTimeMin = 100 * time.Millisecond
 
-// describeAvailability formats the evidence as sentences, with the service during the [Unclear] and [ProbablyLost] periods.
-func describeAvailability(e *checker.Availability, unclear, probablyLost checker.Service, roles cluster.Roles) []string {
+// describeAvailability formats the evidence as sentences. unclear is the service during the [Unclear] periods, and
+// probablyLost the length of the [ProbablyLost] ones.
+func describeAvailability(
+	e *checker.Availability, unclear checker.Service, probablyLost time.Duration, roles cluster.Roles,
+) []string {
 	terms := termsFor(roles)
 	var sentences []string
 	if h := e.Healthy; h.Asked > 0 && h.Time >= describedTimeMin {
@@ -384,9 +387,10 @@ func describeAvailability(e *checker.Availability, unclear, probablyLost checker
 		sentences = append(sentences, fmt.Sprintf("%s (%s): %s of %s writes succeeded.",
 			terms.lost, formatTime(l.Time), textfmt.Number(l.Acknowledged), textfmt.Number(l.Asked)))
 	}
-	if l := probablyLost; l.Time > gracePeriod && l.Asked > 0 {
-		sentences = append(sentences, fmt.Sprintf("With too many nodes down, starting or cut off (%s): %s of %s writes succeeded.",
-			formatTime(l.Time), textfmt.Number(l.Acknowledged), textfmt.Number(l.Asked)))
+	// These times are too rough for a count of writes, which would include the first ones after a restart.
+	if probablyLost > gracePeriod {
+		sentences = append(sentences, fmt.Sprintf("Besides, too many nodes were down, starting or cut off for about %s.",
+			formatTime(probablyLost)))
 	}
 	return slices.Concat(sentences, describeRecoveries(e.Recoveries), describeOutages(e.Outages))
 }

@@ -24,7 +24,7 @@ func TestWritesOnImpairedNodesAreCounted(t *testing.T) {
 	e := &checker.Availability{Healthy: checker.Service{Time: 20 * time.Millisecond, Asked: 4, Acknowledged: 4}}
 	impaired := checker.Service{Time: 6 * time.Second, Asked: 562, Acknowledged: 554}
 	require.Equal(t, []string{"With impaired nodes or links (6.0 s): 554 of 562 writes succeeded."},
-		describeAvailability(e, impaired, checker.Service{}, nil))
-	require.Equal(t, []string{"With too many nodes down, starting or cut off (6.0 s): 0 of 9 writes succeeded."},
-		describeAvailability(e, checker.Service{}, checker.Service{Time: 6 * time.Second, Asked: 9}, nil))
+		describeAvailability(e, impaired, 0, nil))
+	require.Equal(t, []string{"Besides, too many nodes were down, starting or cut off for about 6.0 s."},
+		describeAvailability(e, checker.Service{}, 6*time.Second, nil))
 }

@@ -52,6 +52,6 @@ func TestSentencesNameAQuorumOnlyWhereThereIsOne(t *testing.T) {
 	served := checker.Service{Time: time.Minute, Asked: 2, Acknowledged: 1}
 	e := &checker.Availability{Healthy: served, Lost: served}
 	require.Regexp(t, "^With a quorum of etcd .* Without a quorum of etcd ",
-		strings.Join(describeAvailability(e, checker.Service{}, checker.Service{}, twoTiers), " "))
-	require.NotRegexp(t, "quorum|majority", strings.Join(describeAvailability(e, checker.Service{}, checker.Service{}, gateways), " "))
+		strings.Join(describeAvailability(e, checker.Service{}, 0, twoTiers), " "))
+	require.NotRegexp(t, "quorum|majority", strings.Join(describeAvailability(e, checker.Service{}, 0, gateways), " "))
 }
