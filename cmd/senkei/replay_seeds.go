@@ -196,7 +196,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	case verdict.Status == checker.Unknown && r.MayHideFailure():
 		v.add(rankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
 	case verdict.Status == checker.Unknown && r.LacksAttack():
-		v.add(rankEssential, "If the change has renamed or removed what a step waits for, adapt the schedule, and sweep with it again.")
+		v.add(rankEssential, "If a step waits for something that has changed, adapt the schedule, and sweep with it again.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.add(rankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")

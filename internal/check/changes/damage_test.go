@@ -347,7 +347,7 @@ func (p promise) allows(ops []history.Op) bool {
 // tryRevisions gives each update of unknown outcome no revision, and then every one.
 func (e explanation) tryRevisions(unknown []int) bool {
 	if len(unknown) == 0 {
-		return e.tryJournals(slices.SortedFunc(maps.Keys(e.revisions), func(a, b int) int {
+		return e.tryJournal(slices.SortedFunc(maps.Keys(e.revisions), func(a, b int) int {
 			return cmp.Or(cmp.Compare(e.revisions[a], e.revisions[b]), a-b)
 		}))
 	}
@@ -363,8 +363,8 @@ func (e explanation) tryRevisions(unknown []int) bool {
 	return false
 }
 
-// tryJournals applies the updates in order. Several may share a revision if they leave one change of each key.
-func (e explanation) tryJournals(updates []int) bool {
+// tryJournal applies the updates in order. Several may share a revision if they leave one change of each key.
+func (e explanation) tryJournal(updates []int) bool {
 	for _, id := range updates {
 		in, revision := e.ops[id].In, e.revisions[id]
 		if in.F == history.CAS && e.journal.get(in.Key, revision).Value != in.Expect {
