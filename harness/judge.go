@@ -199,6 +199,10 @@ func (j *runJudge) check(
 	if promised.IsWeak() && !byConvergence && !promise.IsTransactional(p) {
 		allowed = promised.ApplyModel(p, object, r.Consistency)
 	}
+	isLinearizable := impliesConvergence && property.Status == checker.Valid
+	if origins := t.origins(j.workload); origins != nil && !isLinearizable && allowed.Status != checker.Invalid {
+		others = append(others, h.Check(ctx, origins, lim))
+	}
 	j.result.BrokenKeys = checker.BrokenKeys(allowed)
 
 	// A violation in the history would only be found again.

@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/promise"
 	"senkei/history"
+	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -131,6 +132,15 @@ func (t Test) convergence(p checker.Property) checker.Property {
 	return t.guarantees().Convergence(p, t.recoveryTime())
 }
 
+// origins returns the property that a store whose replicas may lag has under any promise, also one that has no model for
+// the objects of w. It returns nil for other stores, and for a user's own workload, whose values may follow other rules.
+func (t Test) origins(w workloads.Workload) checker.Property {
+	if _, err := workloads.Named(w.Name); err != nil || t.promiseFor(w.Property).Lag == 0 {
+		return nil
+	}
+	return converge.Origins(w.Object)
+}
+
 // promiseChecker returns a checker for the run's history h, and the workload's property p.
 func (t Test) promiseChecker(h *judge.History, p checker.Property) promise.Checker {
 	c := promise.Checker{History: h, Promise: t.promiseFor(p), Nodes: t.survivingClientNodes(), Defined: t.Defined}
@@ -155,7 +165,9 @@ func (t Test) outagePeriods() (all []promise.Outage) {
 func (t Test) adaptWorkload(w workloads.Workload) workloads.Workload {
 	if w.Object == history.OnStore {
 		w = w.At(t.level())
-		p := promise.Transactions{Property: w.Property, MayRollBack: t.Crash == KeepsAcknowledged, Defined: t.Defined}
+		p := promise.Transactions{
+			Property: w.Property, MayRollBack: t.Crash == KeepsAcknowledged, MayLag: t.guarantees().MayLag(), Defined: t.Defined,
+		}
 		if t.level() == "" && t.guarantees().IsWeak() {
 			p.Weak = t.Promised
 		}

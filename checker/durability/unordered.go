@@ -48,13 +48,15 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 			writers = append(writers, op)
 		}
 	}
+	isOverwritten := l.isOverwritten(read.Out.Value, writers)
 	from, entries := pageOf(read)
 	return func(write history.Op) bool {
 		switch {
 		case found[write.In.Value]:
 			return false
 		case replacesValue(write):
-			return isOverwritten(read.Out.Value, writers, write)
+			isFollowed := func(writer history.Op) bool { return alwaysFollows(write, writer) }
+			return isOverwritten && (len(writers) == 0 || slices.ContainsFunc(writers, isFollowed))
 		case read.In.F == history.Poll: // a poll may stop early
 			offset, err := strconv.Atoi(string(write.Out.Value))
 			if err != nil {
@@ -67,18 +69,25 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 	}
 }
 
-// isOverwritten reports whether a write follows the value v in every order. writers holds the operations that may have
-// stored v.
+// isOverwritten reports whether no order of the writes ends with the value v. writers holds the operations that may have
+// stored v, which are the deletes if v is Absent.
+func (l *lossFinder) isOverwritten(v history.Value, writers []history.Op) bool {
+	for _, writer := range writers {
+		if !slices.ContainsFunc(l.acked, func(write history.Op) bool { return alwaysFollows(write, writer) }) {
+			return false
+		}
+	}
+	// A value that nobody wrote is no loss, and a compare-and-set does not say which copy of a value it replaced.
+	return len(writers) == 1 || v == history.Absent
+}
+
+// alwaysFollows reports whether a write comes after an earlier one of another value in every order.
 //
 // Say that process 1 writes 1, and process 2 later writes 2. The store may order the write of 2 first, and end with 1.
 // It may not if process 1 wrote both, or if the 2 came from a compare-and-set that expected the 1.
-func isOverwritten(v history.Value, writers []history.Op, write history.Op) bool {
-	if len(writers) == 0 {
-		return v == history.Absent
-	}
-	if len(writers) > 1 || v == history.Absent { // the value repeats, or the key was deleted
-		return false
-	}
-	isOwn := writers[0].Process == write.Process && writers[0].Complete < write.Invoke
-	return isOwn || write.In.F == history.CAS && write.In.Expect == v
+func alwaysFollows(write, earlier history.Op) bool {
+	v := earlier.In.Value
+	isOwn := earlier.Process == write.Process && earlier.Complete < write.Invoke
+	replacesIt := write.In.F == history.CAS && write.In.Expect == v && v != history.Absent
+	return write.In.Value != v && (isOwn || replacesIt)
 }

@@ -8,6 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -66,12 +67,25 @@ func (p perPeriodProperty) CheckKey(
 	lim.Orders = false // no single order covers the whole history
 	var parts []checker.Verdict
 	for i := range len(p.outages) + 1 {
-		period := history.History{Ops: opsOfPeriod(h.Ops, p.outages, i), Faults: h.Faults}
-		parts = append(parts, p.Keyed.CheckKey(ctx, key, period, lim))
+		check := func(ops []history.Op) checker.Verdict {
+			return p.Keyed.CheckKey(ctx, key, history.History{Ops: ops, Faults: h.Faults}, lim)
+		}
+		parts = append(parts, checkPeriod(opsOfPeriod(h.Ops, p.outages, i), p.acknowledgedBefore(h.Ops, i), check))
 	}
 	v := checker.Merge(p.Name(), parts...)
 	v.Key, v.Parts = key, nil
 	return v
+}
+
+// acknowledgedBefore returns the updates that succeeded before the given period began.
+func (p perPeriodProperty) acknowledgedBefore(ops []history.Op, period int) []history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
+		if period == 0 || op.Outcome != history.OK || op.Looked() {
+			return true
+		}
+		reachesNextOutage := period < len(p.outages) && op.End >= p.outages[period].From // outages may overlap
+		return op.End > p.outages[period-1].To || reachesNextOutage
+	})
 }
 
 // opsOfPeriod returns the operations to check for one period between outages, which are the times when all
@@ -99,7 +113,7 @@ func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 			if op.Looked() || op.Outcome == history.Failed {
 				continue
 			}
-			op.Outcome, op.Out, op.Complete = history.Unknown, history.Output{}, history.Never
+			op = withUnknownOutcome(op)
 		}
 		left = append(left, op)
 	}
@@ -117,6 +131,9 @@ func (c Checker) checkWithOutages(ctx context.Context, p checker.Property, lim c
 	if verdict.Status != checker.Invalid {
 		return verdict
 	}
+	if isSessions(p) { // a loss breaks the session guarantees, so judge the registers instead
+		return c.checkWithOutages(ctx, specs.Register.Property, lim)
+	}
 	keyed, ok := p.(checker.Keyed)
 	if !ok {
 		return checker.Verdict{
@@ -127,8 +144,7 @@ func (c Checker) checkWithOutages(ctx context.Context, p checker.Property, lim c
 	if c.MayReadStale() {
 		keyed = consistency.StaleReads(keyed)
 	}
-	everyKey := func(string) bool { return true }
-	verdict = c.recheck(ctx, perPeriodProperty{keyed, c.Outages}, verdict, lim, c.Lookup(), everyKey)
+	verdict = c.recheck(ctx, perPeriodProperty{keyed, c.Outages}, verdict, lim, c.Lookup())
 	if verdict.Status == checker.Valid {
 		verdict.Summary = "the store kept its promise: it lost changes only when all nodes were down"
 	}

@@ -98,24 +98,48 @@ func (c Checker) CheckProperty(
 		return strict, strict
 	}
 	strict, operations := c.Check(ctx, p, lim), c.Lookup()
-	if c.Crash == KeepsAcknowledged {
-		strict, operations = c.tolerateRollbacks(ctx, p, strict, lim), c.lookupWithoutRolledBack()
+	keyed, isKeyed := p.(checker.Keyed)
+	if isKeyed && strict.Status == checker.Invalid && c.mayHaveRolledBack() {
+		strict = c.recheck(ctx, rollbackProperty{keyed, c.Defined}, strict, lim, operations)
+		operations = c.lookupWithoutVolatileReads()
+		if strict.Status == checker.Valid {
+			strict.Summary = "the store kept its promise: crashes took back only changes that were never acknowledged"
+		}
 	}
 	strict = c.ExplainDirtyReads(p, strict, operations)
 	if isSessions(p) {
 		return strict, c.tolerateInSessions(ctx, strict, lim)
 	}
-	keyed, ok := p.(checker.Keyed)
-	if !ok || !c.MayReadStale() || strict.Status != checker.Invalid {
+	if !isKeyed || !c.MayReadStale() || strict.Status != checker.Invalid {
 		return strict, strict
 	}
-	every := func(string) bool { return true }
-	lenient = c.ExplainDirtyReads(p, c.recheck(ctx, consistency.StaleReads(keyed), strict, lim, operations, every),
-		operations)
+	lenient = c.ExplainDirtyReads(p, c.recheck(ctx, consistency.StaleReads(keyed), strict, lim, operations), operations)
 	if lenient.Status == checker.Valid {
 		lenient.Summary = "the store kept its promise: some reads were stale, and its changes are linearizable"
 	}
 	return strict, lenient
+}
+
+// recheck checks the Invalid keys of a verdict a second time, against p. It returns a copy of the verdict with the new
+// results for those keys.
+func (c Checker) recheck(
+	ctx context.Context, p checker.Keyed, verdict checker.Verdict, lim checker.Limits, operations judge.Lookup,
+) checker.Verdict {
+	var keys []string
+	rest := slices.DeleteFunc(slices.Clone(verdict.Parts), func(part checker.Verdict) bool {
+		if part.Status != checker.Invalid {
+			return false
+		}
+		keys = append(keys, part.Key)
+		return true
+	})
+	if len(keys) == 0 {
+		return verdict
+	}
+	judged := judge.CheckKeys(judge.WithoutGauge(ctx), p, lim, keys, operations, c.Faults)
+	parts := append(judged.Parts, rest...)
+	violation.Sort(parts, c.Faults)
+	return checker.MergeKeys(verdict.Property, parts...)
 }
 
 func isSessions(p checker.Property) bool {

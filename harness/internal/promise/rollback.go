@@ -2,19 +2,27 @@ package promise
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/observed"
-	"senkei/internal/check/violation"
 	"senkei/nemesis"
 )
 
 // This file handles stores that promise only KeepsAcknowledged. Such a store may let clients read a write
 // before it is durable, and then lose that write in a crash. The history then looks invalid, although the
-// store kept its promise. The code here removes the reads of such writes, and checks the key again.
+// store kept its promise.
+//
+// A read of such a write is "volatile". It must fit all that came before it, like any read. But it binds the store only
+// until the next crash, which is its "horizon". Take this history of a set:
+//
+//	add 1    add 2 (unknown)    read {1, 2}    crash    read {1}
+//
+// It is checked twice: up to the crash, and as a whole without the first read. Both checks pass. The first would fail if
+// the first read were {2}, and the second would fail if the last read were.
 
 // crashKinds lists the built-in fault kinds that end a node's processes or discard its unsynced writes.
 var crashKinds = []string{"kill", "power", "crash", "restart", "terminate", "memory", "disk"}
@@ -35,127 +43,132 @@ func crashesAmong(faults []history.Span, defined []nemesis.Definition) []history
 	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !IsCrash(f.Kind, defined) })
 }
 
-// crashedAfter reports whether any of the crash faults ended after the given position in the history.
-func crashedAfter(crashes []history.Span, position int) bool {
-	return slices.ContainsFunc(crashes, func(f history.Span) bool { return f.To > position })
+// rollbackProperty wraps a property so that it tolerates rollbacks.
+type rollbackProperty struct {
+	checker.Keyed
+	defined []nemesis.Definition
 }
 
-// tolerateRollbacks revises a verdict for a store that promises only KeepsAcknowledged. For each Invalid key,
-// it removes the reads of values that a crash may have rolled back (see withoutRolledBackReads), and checks
-// the key again.
-func (c Checker) tolerateRollbacks(
-	ctx context.Context, p checker.Property, verdict checker.Verdict, lim checker.Limits,
-) checker.Verdict {
-	all, filtered := c.Lookup(), c.lookupWithoutRolledBack()
-	return c.recheck(ctx, p, verdict, lim, filtered, func(key string) bool {
-		ops, err := all(key)
-		remaining, _ := filtered(key)
-		return err == nil && len(remaining) < len(ops)
+// CheckKey implements checker.Keyed.
+func (p rollbackProperty) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
+	return checkWithRollbacks(h, p.defined, func(h history.History) checker.Verdict {
+		return p.Keyed.CheckKey(ctx, key, h, lim)
 	})
 }
 
-// lookupWithoutRolledBack returns a function that fetches a key's operations, leaving out the reads that would
-// make a permitted rollback look like a violation.
-//
-// Say a write of 5 is never acknowledged, a client reads 5, and then the node crashes. The store is allowed to
-// forget the 5, so the read that returned it is left out.
-func (c Checker) lookupWithoutRolledBack() judge.Lookup {
+// checkWithRollbacks applies check to h up to each horizon, without the volatile reads whose horizons have passed.
+func checkWithRollbacks(
+	h history.History, defined []nemesis.Definition, check func(history.History) checker.Verdict,
+) checker.Verdict {
+	horizons := findHorizons(h.Ops, crashesAmong(h.Faults, defined))
+
+	// Most crashes roll nothing back. So check many horizons at once, and bisect only if that fails.
+	var checkAll func(some []int) checker.Verdict
+	checkAll = func(some []int) checker.Verdict {
+		part := h
+		part.Ops = opsUpTo(h.Ops, horizons, some[0], some[len(some)-1])
+		v := check(part)
+		if v.Status != checker.Invalid || len(some) == 1 {
+			return v
+		}
+
+		late := checkAll(some[len(some)/2:])
+		if late.Status == checker.Invalid {
+			return late
+		}
+		if early := checkAll(some[:len(some)/2]); early.Status != checker.Valid {
+			return early
+		}
+		return late
+	}
+	return checkAll(append(slices.Compact(slices.Sorted(maps.Values(horizons))), history.Never))
+}
+
+// findHorizons returns the horizon of each volatile read that has one, by the read's ID. A horizon is a position in the
+// history. That of a read during a crash is the read's own invocation.
+func findHorizons(ops []history.Op, crashes []history.Span) map[int]int {
+	isVolatile := volatileReads(ops, crashes)
+	horizons := map[int]int{}
+	for _, op := range ops {
+		next := slices.IndexFunc(crashes, func(f history.Span) bool {
+			// Other faults, such as a failing disk, may stop a process only while they are being healed, or even later.
+			stopsAtOnce := f.Kind == "kill" || f.Kind == "power"
+			return f.To > op.Invoke || !stopsAtOnce
+		})
+		if next >= 0 && isVolatile(op) {
+			horizons[op.ID] = max(op.Invoke, crashes[next].From)
+		}
+	}
+	return horizons
+}
+
+// opsUpTo returns the operations that must fit together with the volatile reads whose horizons lie from first to last.
+func opsUpTo(ops []history.Op, horizons map[int]int, first, last int) (kept []history.Op) {
+	end := last // of the last of those reads
+	for _, op := range ops {
+		horizon, isVolatile := horizons[op.ID]
+		switch {
+		case op.Invoke > end, isVolatile && horizon < first:
+		case isVolatile && horizon <= last:
+			kept, end = append(kept, op), max(end, op.Complete)
+		case op.Complete <= last, op.Outcome != history.OK:
+			kept = append(kept, op)
+		case !isLookup(op): // its answer may come from after a rollback
+			kept = append(kept, withUnknownOutcome(op))
+		}
+	}
+	return kept
+}
+
+// volatileReads returns a function that reports whether an operation only read, and may have seen an update that one of
+// the crashes was allowed to take back. An operation that also writes is never volatile: by acknowledging it, the store
+// promises to keep what it read too.
+func volatileReads(ops []history.Op, crashes []history.Span) func(history.Op) bool {
+	written := map[history.Value]bool{}
+	firstRemoval, firstSummand := history.Never, history.Never
+	for _, op := range ops {
+		crashFollows := slices.ContainsFunc(crashes, func(f history.Span) bool { return f.To > op.Invoke })
+		if op.Outcome != history.Unknown || !crashFollows {
+			continue
+		}
+		for _, v := range observed.Written(&op) {
+			written[v] = true
+		}
+		switch op.In.F {
+		case history.Delete, history.Dequeue, history.Drain:
+			firstRemoval = min(firstRemoval, op.Invoke)
+		case history.Add, history.Transfer:
+			firstSummand = min(firstSummand, op.Invoke)
+		}
+	}
+
+	return func(op history.Op) bool {
+		if op.Outcome != history.OK || !isLookup(op) {
+			return false
+		}
+		// Neither an absence nor a sum names the updates behind it.
+		isSum := history.IsWhole(op.Out.Value) || op.Out.Value.IsMap() || op.Out.Value == history.Absent
+		if isSum && firstSummand < op.Complete || op.Out.Value == history.Absent && firstRemoval < op.Complete {
+			return true
+		}
+		return slices.ContainsFunc(observed.Found(&op), func(v history.Value) bool { return written[v] })
+	}
+}
+
+// withoutVolatileReads drops all volatile reads. That is for replicas that may lag, and so may show a write long after
+// its rollback.
+func withoutVolatileReads(ops []history.Op, crashes []history.Span) []history.Op {
+	return slices.DeleteFunc(slices.Clone(ops), volatileReads(ops, crashes))
+}
+
+// lookupWithoutVolatileReads applies [withoutVolatileReads] to the operations of each key.
+func (c Checker) lookupWithoutVolatileReads() judge.Lookup {
 	operations := c.Lookup()
 	crashes := crashesAmong(c.Faults, c.Defined)
 	return func(key string) ([]history.Op, error) {
 		ops, err := operations(key)
-		return withoutRolledBackReads(ops, crashes), err
+		return withoutVolatileReads(ops, crashes), err
 	}
-}
-
-// recheck checks some of a verdict's Invalid keys a second time, against the property p. It returns a copy of
-// the verdict with the new results for those keys.
-//
-// A key is rechecked only if selects(key) is true. Its history comes from operations(key).
-func (c Checker) recheck(ctx context.Context, p checker.Property, verdict checker.Verdict, lim checker.Limits,
-	operations func(key string) ([]history.Op, error), selects func(key string) bool,
-) checker.Verdict {
-	keyed, ok := p.(checker.Keyed)
-	if !ok || verdict.Status != checker.Invalid {
-		return verdict
-	}
-	var keys []string
-	rest := slices.DeleteFunc(slices.Clone(verdict.Parts), func(part checker.Verdict) bool {
-		if part.Status != checker.Invalid || !selects(part.Key) {
-			return false
-		}
-		keys = append(keys, part.Key)
-		return true
-	})
-	if len(keys) == 0 {
-		return verdict
-	}
-	judged := judge.CheckKeys(judge.WithoutGauge(ctx), keyed, lim, keys, operations, c.Faults)
-	parts := append(judged.Parts, rest...)
-	violation.Sort(parts, c.Faults)
-	return checker.MergeKeys(verdict.Property, parts...)
-}
-
-// withoutRolledBackReads drops the reads of values or elements that a crash may have rolled back. One qualifies if no
-// write of it was acknowledged, and a crash came during or after its first write. So does the absence of a key,
-// between a delete of unknown outcome and a crash.
-//
-// For example, process 1 writes 5 with an unknown outcome, process 2 reads 5, the node is killed, and process
-// 3 reads the old value 4. The read of 5 is dropped, because the store never promised to keep that value.
-func withoutRolledBackReads(ops []history.Op, crashes []history.Span) []history.Op {
-	type writes struct {
-		first        int
-		acknowledged bool
-	}
-	of := map[history.Value]writes{}
-	for _, op := range ops {
-		if !mayHaveWritten(op) {
-			continue
-		}
-		w, known := of[op.In.Value]
-		if !known {
-			w.first = op.Invoke
-		}
-		w.acknowledged = w.acknowledged || op.Outcome == history.OK
-		of[op.In.Value] = w
-	}
-	mayBeRolledBack := func(v history.Value) bool {
-		w, known := of[v]
-		return known && !w.acknowledged && crashedAfter(crashes, w.first)
-	}
-	firstDelete := slices.IndexFunc(ops, func(op history.Op) bool {
-		return op.In.F == history.Delete && op.Outcome == history.Unknown
-	})
-	inSum := unacknowledgedSummands(ops, crashes)
-	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		if op.Outcome != history.OK || !op.Looked() {
-			return false
-		}
-		mayShowDelete := op.Out.Value == history.Absent && firstDelete >= 0 && ops[firstDelete].Invoke < op.Complete
-		if mayShowDelete && crashedAfter(crashes, op.Invoke) {
-			return true
-		}
-		isSum := history.IsWhole(op.Out.Value) || op.Out.Value.IsMap()
-		overlaps := func(s history.Span) bool { return s.From < op.Complete && op.Invoke < s.To }
-		if isSum && slices.ContainsFunc(inSum, overlaps) {
-			return true
-		}
-		return slices.ContainsFunc(observed.Found(&op), mayBeRolledBack)
-	})
-}
-
-// unacknowledgedSummands returns, for each add or transfer of unknown outcome, the span from its invocation to the end
-// of the next crash. A sum does not show its parts, so any read in such a span may include a part that is rolled back.
-func unacknowledgedSummands(ops []history.Op, crashes []history.Span) (spans []history.Span) {
-	for _, op := range ops {
-		if op.Outcome != history.Unknown || op.In.F != history.Add && op.In.F != history.Transfer {
-			continue
-		}
-		if i := slices.IndexFunc(crashes, func(f history.Span) bool { return f.To > op.Invoke }); i >= 0 {
-			spans = append(spans, history.Span{From: op.Invoke, To: crashes[i].To})
-		}
-	}
-	return spans
 }
 
 // mayHaveRolledBack reports whether the store was allowed to take back something that a client has read.
@@ -165,17 +178,21 @@ func (c Checker) mayHaveRolledBack() bool {
 	}
 	crashes := crashesAmong(c.Faults, c.Defined)
 	for _, ops := range c.ByKey() {
-		if len(withoutRolledBackReads(ops, crashes)) < len(ops) {
+		if slices.ContainsFunc(ops, volatileReads(ops, crashes)) {
 			return true
 		}
 	}
 	return false
 }
 
-// mayHaveWritten reports whether op may have stored its input value.
-func mayHaveWritten(op history.Op) bool {
-	if op.In.F.Looks() || op.In.Value == history.Absent || op.Outcome == history.Failed {
-		return false
-	}
-	return op.Outcome != history.OK || op.Changed()
+// isLookup reports whether op is known to have changed nothing.
+func isLookup(op history.Op) bool {
+	foundEmptyQueue := op.In.F == history.Dequeue && op.Outcome == history.OK && op.Out.Value == history.Absent
+	return op.Looked() || op.In.ReadOnly() || foundEmptyQueue
+}
+
+// withUnknownOutcome returns op as if its answer were lost, so that a checker may leave it out.
+func withUnknownOutcome(op history.Op) history.Op {
+	op.Outcome, op.Out, op.Complete = history.Unknown, history.Output{}, history.Never
+	return op
 }

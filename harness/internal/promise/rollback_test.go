@@ -1,6 +1,7 @@
 package promise
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
+	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/nemesis"
@@ -44,15 +46,72 @@ func testRollback(t *testing.T, update history.Func, value history.Value) {
 			b.Heal(1, now)
 		}
 		do(3, history.Read, "", "4", history.OK)
-		c := Checker{History: judge.Hold(b.History(now)), Defined: defined}
+		c := Checker{History: judge.Hold(b.History(now)), Promise: Promise{Crash: KeepsAcknowledged}, Defined: defined}
 		p := linearizable.Of(models.KV{})
 		verdict := c.Check(t.Context(), p, checker.Limits{})
 		require.Equal(t, checker.Invalid, verdict.Status)
-		return c.tolerateRollbacks(t.Context(), p, verdict, checker.Limits{}).Status
+		_, verdict = c.CheckProperty(t.Context(), p, checker.Limits{})
+		return verdict.Status
 	}
 	require.Equal(t, checker.Valid, status(false, true))
 	require.Equal(t, checker.Invalid, status(false, false), "no node crashed")
 	require.Equal(t, checker.Invalid, status(true, true), "the write was acknowledged")
 	require.Equal(t, checker.Invalid, status(false, true, nemesis.Definition{Name: "kill"}), "it is only called kill")
 	require.Equal(t, checker.Valid, status(false, true, nemesis.Definition{Name: "kill", Effect: nemesis.Crashes}))
+}
+
+// judgeScript judges one key's operations, such as "add 1; add? 2; read [1,2]; kill; heal". A question mark stands for
+// an unknown outcome.
+func judgeScript(t *testing.T, p checker.Property, crash, script string) checker.Verdict {
+	b, c := history.NewBuilder(), Checker{Promise: Promise{Crash: crash}}
+	var now, killed time.Duration
+	for i, step := range strings.Split(script, "; ") {
+		now += time.Second
+		word, value, _ := strings.Cut(step, " ")
+		switch word {
+		case "kill", "disk":
+			killed = now
+			b.Inject(int(killed.Seconds()), word, word, now)
+		case "heal":
+			b.Heal(int(killed.Seconds()), now)
+			if crash == KeepsNothing {
+				c.Outages = append(c.Outages, Outage{From: killed, To: now})
+			}
+		default:
+			op := history.Op{In: history.Input{F: history.Func(strings.TrimSuffix(word, "?")), Value: history.Value(value)}}
+			if !strings.HasSuffix(word, "?") {
+				op.Outcome = history.OK
+			}
+			if op.In.F.Tells() {
+				op.In.Value, op.Out.Value = history.Absent, op.In.Value
+			}
+			b.Invoke(history.Process(i), "n1", op.In, now)
+			b.Complete(history.Process(i), op.Out, op.Outcome, "", now)
+		}
+	}
+	c.History = judge.Hold(b.History(now))
+	_, v := c.CheckProperty(t.Context(), p, checker.Limits{})
+	return v
+}
+
+func TestAReadOfAnUnacknowledgedWriteIsStillChecked(t *testing.T) {
+	for script, want := range map[string]checker.Status{
+		"read [1,2]; kill; heal; read [1]":             checker.Valid,
+		"kill; read [1,2]; read [1]; read [1,2]; heal": checker.Valid,
+		"kill; heal; read [1,2]; kill; heal; read [1]": checker.Valid,
+		"disk; heal; read [1,2]; read [1]":             checker.Valid,
+		"read [2]; kill; heal; read [1]":               checker.Invalid,
+		"kill; read [2]; heal; read [1]":               checker.Invalid,
+		"kill; heal; read [2]":                         checker.Invalid,
+		"disk; heal; read [2]":                         checker.Invalid,
+		"read [1,2]; read [1]; kill; heal":             checker.Invalid,
+		"kill; heal; read [1,2]; read [1]":             checker.Invalid,
+	} {
+		require.Equal(t, want, judgeScript(t, specs.Set.Property, KeepsAcknowledged, "add 1; add? 2; "+script).Status, script)
+	}
+}
+
+func TestCrashMayRollBackUnacknowledgedDequeue(t *testing.T) {
+	v := judgeScript(t, specs.UnorderedQueue.Property, KeepsAcknowledged, "enqueue 1; dequeue?; dequeue; kill; heal; dequeue 1")
+	require.Equal(t, checker.Valid, v.Status, v.Reason)
 }

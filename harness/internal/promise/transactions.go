@@ -3,7 +3,6 @@ package promise
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"senkei/checker"
 	"senkei/history"
@@ -15,6 +14,7 @@ type Transactions struct {
 	checker.Property
 	// MayRollBack is set if the store makes writes visible before they are durable. See KeepsAcknowledged.
 	MayRollBack bool
+	MayLag      bool                 // see [Promise.MayLag]
 	Defined     []nemesis.Definition // the user's own kinds of fault
 	// Weak, if not empty, is a consistency model that the store promises in place of an isolation level. It says
 	// nothing about transactions, so a violation of the Property is Unknown.
@@ -23,8 +23,12 @@ type Transactions struct {
 
 // Check implements checker.Property.
 func (t Transactions) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
-	crashes := crashesAmong(h.Faults, t.Defined)
-	return t.check(ctx, h, lim, func(position int) bool { return crashedAfter(crashes, position) })
+	if t.MayRollBack && !t.MayLag {
+		return t.relax(checkWithRollbacks(h, t.Defined, func(h history.History) checker.Verdict {
+			return t.Property.Check(ctx, h, lim)
+		}))
+	}
+	return t.checkDurableReads(ctx, h, lim, crashesAmong(h.Faults, t.Defined))
 }
 
 // CheckAssumingCrashes is like Check, but for a history that does not record when nodes crashed. To avoid false
@@ -33,16 +37,21 @@ func (t Transactions) Check(ctx context.Context, h history.History, lim checker.
 // The assumption has an effect only if t.MayRollBack is set. Any unacknowledged write may then have been undone,
 // so the check ignores the read-only transactions that saw such a write.
 func (t Transactions) CheckAssumingCrashes(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
-	return t.check(ctx, h, lim, func(int) bool { return true })
+	return t.checkDurableReads(ctx, h, lim, []history.Span{{To: history.Never}})
 }
 
-func (t Transactions) check(
-	ctx context.Context, h history.History, lim checker.Limits, crashFollows func(position int) bool,
+// checkDurableReads checks h without the reads of writes that one of the crashes may have rolled back.
+func (t Transactions) checkDurableReads(
+	ctx context.Context, h history.History, lim checker.Limits, crashes []history.Span,
 ) checker.Verdict {
 	if t.MayRollBack {
-		h.Ops = withoutRolledBackTransactions(h.Ops, crashFollows)
+		h.Ops = withoutVolatileReads(h.Ops, crashes)
 	}
-	v := t.Property.Check(ctx, h, lim)
+	return t.relax(t.Property.Check(ctx, h, lim))
+}
+
+// relax makes a violation Unknown if the store has promised no isolation level.
+func (t Transactions) relax(v checker.Verdict) checker.Verdict {
 	if t.Weak == "" || v.Status != checker.Invalid {
 		return v
 	}
@@ -71,48 +80,6 @@ func splitTransactions(ops []history.Op) map[string][]history.Op {
 		}
 	}
 	return byKey
-}
-
-// withoutRolledBackTransactions drops each read-only transaction that saw an unacknowledged write, if a crash
-// may have rolled that write back.
-//
-// For example, process 1 appends 5 and gets no reply, process 2 reads [5], the server is killed, and process
-// 3 reads []. The read of [5] is dropped, because the store never promised to keep that value.
-//
-// A transaction that also writes is never dropped. By acknowledging it, the store promises to keep both its
-// writes and the values that it read.
-func withoutRolledBackTransactions(ops []history.Op, crashFollows func(position int) bool) []history.Op {
-	type version struct {
-		key   string
-		value history.Value
-	}
-	unacknowledged := map[version]bool{}
-	for _, op := range ops {
-		if op.Outcome != history.Unknown || !crashFollows(op.Invoke) {
-			continue
-		}
-		for m := range op.In.Value.Micros() {
-			if m.F != history.Read {
-				unacknowledged[version{m.Key, m.Value}] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		if op.Outcome != history.OK {
-			return false
-		}
-		saw := false
-		for m := range op.Out.Value.Micros() {
-			if m.F != history.Read {
-				return false
-			}
-			saw = saw || unacknowledged[version{m.Key, m.Value}]
-			for element := range m.Value.Elements() {
-				saw = saw || unacknowledged[version{m.Key, element}]
-			}
-		}
-		return saw
-	})
 }
 
 // IsTransactional reports whether p is a [Transactions].

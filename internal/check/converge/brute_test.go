@@ -294,7 +294,7 @@ func TestCounterAgreesWithBruteForce(t *testing.T) {
 			}
 			isLater := func(add history.Op) bool { return add.Invoke > read.Complete }
 			partial := sums(slices.DeleteFunc(slices.Clone(s.updates), isLater), false)
-			return slices.Min(partial) <= n && n <= slices.Max(partial)
+			return slices.Contains(partial, n)
 		})
 		followsAdds := func(read history.Op) bool {
 			return every(s.updates, func(add history.Op) bool {

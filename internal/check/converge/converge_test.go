@@ -120,7 +120,7 @@ func TestCounterVerdicts(t *testing.T) {
 			"Process 8's final read on n0, 10 s after the last add, returned 5, but the acknowledged adds sum to 3, " +
 				"and those of unknown outcome allow only 3 to 4, 7 to 8."},
 		{"beyond all sums", added().read(0, "6").wait().read(0, "3"), invalid,
-			"Process 0's read on n0 returned 6, but the adds that may have taken effect by then give only -2 to 5. " +
+			"Process 0's read on n0 returned 6, but the adds that may have taken effect by then give only -2, 0, 3, 5. " +
 				"Maelstrom does not check this: it looks only at the final reads."},
 		{"too soon", added().read(0, "5"), undecided,
 			"the last read on n0 returned 5 instead of 3, but it began 1 ms after the last add, and replicas have 5 s to agree"},

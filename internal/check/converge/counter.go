@@ -14,8 +14,7 @@ import (
 
 // Counter returns a property that checks an eventually consistent counter.
 //
-//   - Any read must lie between the sum of the negative adds and the sum of the positive adds. An add counts
-//     if it began before the read ended, and did not fail.
+//   - Any read must be the sum of some of the adds. An add counts if it began before the read ended, and did not fail.
 //   - A final read must equal the sum of all acknowledged adds, plus some subset of the adds with an unknown
 //     outcome.
 //
@@ -54,31 +53,40 @@ func CounterStatistics(h history.History) CounterStats {
 // counterAdds summarizes a counter's adds, excluding the adds that failed.
 type counterAdds struct {
 	ops          []*history.Op
-	bounds       []Range // bounds[n] contains the sum of any subset of ops[:n]
-	acknowledged int64   // the sum of the acknowledged adds
-	unknown      []int64 // the nonzero deltas of the adds with an unknown outcome
-	end          int     // the position at which the last add ended; see endOf
+	sums         [][]Range // sums[n] contains the sum of any subset of ops[:n]
+	acknowledged int64     // the sum of the acknowledged adds
+	unknown      []int64   // the nonzero deltas of the adds with an unknown outcome
+	end          int       // the position at which the last add ended; see endOf
 }
 
 // sumMax bounds the magnitude of deltas and sums, so that adding two of them cannot overflow.
 const sumMax = math.MaxInt64 / 4
 
+// rangesMax bounds the ranges in an entry of counterAdds.sums. More are replaced by one range that contains them all.
+const rangesMax = 16
+
 // sumAdds summarizes the adds of a counter. If a delta is not an integer or a sum is too large, the counter
 // cannot be checked. The second result then gives the reason, and is empty otherwise.
 func sumAdds(o object) (adds counterAdds, doubt string) {
-	adds = counterAdds{bounds: []Range{{}}, end: -1}
+	adds = counterAdds{sums: [][]Range{{{}}}, end: -1}
+	var bounds Range
 	for i := range o.ops {
 		op := &o.ops[i]
 		if op.In.F != history.Add || op.Outcome == history.Failed {
 			continue
 		}
 		delta, ok := parseCount(op.In.Value)
-		bounds := adds.bounds[len(adds.ops)].widen(delta)
+		bounds = bounds.widen(delta)
 		limit := Range{-sumMax, sumMax}
 		if !ok || !limit.contains(delta) || !limit.contains(bounds.Low) || !limit.contains(bounds.High) {
 			return adds, fmt.Sprintf("%s's add of %s is no integer, or makes the sum too large", op.Who(), show(op.In.Value))
 		}
-		adds.ops, adds.bounds = append(adds.ops, op), append(adds.bounds, bounds)
+
+		sums := unionWithShifted(adds.sums[len(adds.ops)], delta)
+		if len(sums) > rangesMax {
+			sums = []Range{bounds}
+		}
+		adds.ops, adds.sums = append(adds.ops, op), append(adds.sums, sums)
 		adds.end = max(adds.end, endOf(op).position)
 		if op.Outcome == history.OK {
 			adds.acknowledged += delta
@@ -118,12 +126,11 @@ func checkCounter(o object) finding {
 	}
 	for _, read := range reads {
 		begun := sort.Search(len(adds.ops), func(i int) bool { return adds.ops[i].Invoke > read.Complete })
-		bounds := adds.bounds[begun]
-		if n, _ := parseCount(read.Out.Value); !bounds.contains(n) {
+		if n, _ := parseCount(read.Out.Value); !anyContains(adds.sums[begun], n) {
 			return finding{
 				kind: unexplainedSum, culprit: read,
 				sentence: fmt.Sprintf("%s returned %d, but the adds that may have taken effect by then give only %s",
-					o.name(read), n, describeRanges([]Range{bounds})),
+					o.name(read), n, describeRanges(adds.sums[begun])),
 				stricter: "it looks only at the final reads",
 			}
 		}

@@ -4,6 +4,7 @@ import "senkei/checker"
 
 // The kinds of the violations.
 const (
+	unexplainedAnswer checker.Kind = "unexplained-answer"
 	unexplainedSum    checker.Kind = "unexplained-sum"
 	wrongFinalSum     checker.Kind = "wrong-final-sum"
 	skippedMessage    checker.Kind = "skipped-message"
@@ -21,6 +22,7 @@ const (
 )
 
 var summaries = map[checker.Kind]string{
+	unexplainedAnswer: "no requests explain an answer",
 	unexplainedSum:    "a read returned a sum that no adds explain",
 	wrongFinalSum:     "the counter is wrong at the end",
 	skippedMessage:    "a poll skipped a message",
@@ -30,7 +32,7 @@ var summaries = map[checker.Kind]string{
 	lostMessage:       "a message is missing at the end",
 	sharedOffset:      "two messages have the same offset",
 	repeatedMessage:   "a message has more offsets than appends",
-	foreignValue:      "a read returned a value that was not written",
+	foreignValue:      "no writes explain an answer",
 	finalValuesDiffer: "the replicas differ at the end",
 	foreignElement:    "a read returned an element that was not added",
 	repeatedElement:   "a read returned an element twice",

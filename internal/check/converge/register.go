@@ -6,12 +6,11 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/check/observed"
 )
 
 // Register returns the property of a register that converges.
 //
-//   - An operation may find a value only if a write of it began before the operation ended, and did not fail.
+//   - Every answer obeys [Origins].
 //   - The final reads on all nodes must return the same value.
 //
 // Any write may win, so the property says nothing about lost writes. Package durability finds those.
@@ -21,6 +20,11 @@ func Register(o Options) checker.Property {
 
 // checkRegister checks one register against the rules of [Register].
 func checkRegister(o object) finding {
+	if f := (origins{history.OnRegister}).check(o); f.isViolation() {
+		f.kind = foreignValue
+		return f
+	}
+
 	writes := map[history.Value]*history.Op{} // the first write of each value
 	end := -1                                 // the position at which the last write ended
 	for i := range o.ops {
@@ -29,20 +33,6 @@ func checkRegister(o object) finding {
 			mayDeleteLate := op.In.F == history.Delete && op.Outcome == history.Unknown
 			if writes[op.In.Value] == nil || mayDeleteLate {
 				writes[op.In.Value] = op
-			}
-		}
-	}
-	for i := range o.ops {
-		op := &o.ops[i]
-		if op.Outcome != history.OK {
-			continue
-		}
-		for _, v := range observed.Found(op) {
-			if write := writes[v]; write == nil || write.Invoke > op.Complete {
-				return finding{
-					kind: foreignValue, culprit: op,
-					sentence: fmt.Sprintf("%s found %s, which nobody had written", o.name(op), show(v)),
-				}
 			}
 		}
 	}

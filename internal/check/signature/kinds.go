@@ -24,6 +24,7 @@ const subjectMark = "{}"
 var wordsByKind = map[checker.Kind]words{
 	// Histories.
 	"failed-write-seen":        {"failed writes stay invisible", "a failed write took effect"},
+	"unexplained-answer":       {"origins of values", "no requests explain an answer"},
 	"broken-session-guarantee": {"", "violated"},
 	"broken-promise":           {"", "the store broke its promise of {} consistency"},
 	"isolation-anomaly":        {"", "the history violates {}"},
