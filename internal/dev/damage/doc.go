@@ -1,0 +1,9 @@
+// Package damage tests that every answer of a run is checked. It holds only tests.
+//
+// For each workload and promise, the workload's own generators drive a correct store for a dozen operations. One answer
+// is then damaged: it becomes stale, empty, repeated, reordered or foreign, or loses a row. A specification, which tries
+// every order of the operations, says whether the history still keeps the promise. The verdict of the whole run must
+// agree.
+//
+// The specification follows the definitions in docs/correctness.md and docs/transactions.md, and imports no checker.
+package damage
