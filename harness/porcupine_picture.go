@@ -32,12 +32,15 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
 	paint := secondopinion.Painter(j.workload.Timeline)
 	if core := j.violationOf(key); core != nil && r.Porcupine != nil {
-		core.Picture = violation.Illustrate(core, h.Lookup())
+		h.Illustrate(ctx, checker.Verdict{Evidence: core})
 		ops = j.excerpt(r, ops, core)
-		if paint == nil || isBuiltIn(j.workload) {
-			// The verdict may name other operations than the key's first violation does, as for a lost write.
-			related := slices.Concat(violation.Listed(core), violation.Listed(checker.CoreOf(r.Checks.Evidence)))
-			paint = secondopinion.PainterOf(j.workload.Property, core, related)
+
+		// The verdict may name other operations than the key's first violation does, as for a lost write.
+		related := slices.Concat(violation.Listed(core), violation.Listed(checker.CoreOf(r.Checks.Evidence)))
+		explained := secondopinion.PainterOf(j.workload.Property, core, related)
+		hasOwnPicture := paint != nil && !isBuiltIn(j.workload)
+		if explained != nil && !hasOwnPicture {
+			paint = explained
 		}
 	}
 	if paint == nil || len(ops) == 0 {

@@ -167,20 +167,24 @@ header.appendChild(document.createElement('p')).textContent = senkei.Summary
 header.append(document.querySelector('#legend'))
 document.body.prepend(header)
 
+// A picture that is a little too wide shrinks to fit. A wider one scrolls, so its boxes repeat their clients.
+const picture = document.querySelector('#canvas svg')
+const width = picture.width.baseVal.value, height = picture.height.baseVal.value
+const scale = header.offsetWidth / width, scrolls = scale < 0.6
+if (scale < 1 && !scrolls) {
+  svgattr(picture, {viewBox: [0, 0, width, height], width: width * scale, height: height * scale})
+}
+
+const elements = [...data.Partitions[0].History, ...data.Annotations]
 document.querySelectorAll('.history-rect, .client-annotation-rect').forEach((rect, i) => {
   const {From, To, Note, IsCulprit} = senkei.Boxes[i]
-  const caption = svgadd(rect.parentNode, 'text', {x: rect.nextSibling.getAttribute('x'), y: rect.y.baseVal.value + 32, class: 'caption'})
-  caption.textContent = [From && From + ' – ' + To, Note].filter(Boolean).join(', ')
+  const client = scrolls && senkei.Rows[elements[i].ClientId]
+  const x = rect.nextSibling.getAttribute('x'), y = rect.y.baseVal.value + 32
+  const caption = svgadd(rect.parentNode, 'text', {x, y, class: 'caption'})
+  caption.textContent = [client, From && From + ' – ' + To, Note].filter(Boolean).join(', ')
   rect.classList.toggle('culprit', IsCulprit)
 })
 
-// A picture that is a little too wide shrinks to fit. A wider one opens at the violation.
-const picture = document.querySelector('#canvas svg')
-const width = picture.width.baseVal.value, height = picture.height.baseVal.value
-const scale = header.offsetWidth / width
-if (scale > 0.6 && scale < 1) {
-  svgattr(picture, {viewBox: [0, 0, width, height], width: width * scale, height: height * scale})
-}
 const violation = document.querySelector('.culprit') ?? document.querySelector('.linearization-invalid.linearization-point')
 addEventListener('load', () => violation?.scrollIntoView({inline: 'center', block: 'nearest'}))
 `
