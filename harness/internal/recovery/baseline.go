@@ -55,6 +55,8 @@ type Baseline struct {
 	readsEmptyKeys bool
 	// hasDeleteRevisions is set once a delete has returned a revision. One that returns none has then found no key.
 	hasDeleteRevisions bool
+	// lastServed is when the latest successful operation on a key began.
+	lastServed time.Duration
 	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
 	lastUpdate time.Duration
 	// failedUpdate is the latest request that tried to store something, in vain. Its F is empty if there was none.
@@ -84,8 +86,10 @@ type keyRecord struct {
 	failures []attempt
 
 	servers, earlyServers, earlyRefusers map[history.NodeID]bool
-	// earlyFailedUpdates counts from the last acknowledged update. If there are several, the key may be full.
+	// earlyFailedUpdates counts the updates that have failed since the last acknowledged one, with a success of the store
+	// between each two, unlike in an election. If there are several, the key may be full.
 	earlyFailedUpdates int
+	earlyFailedAt      time.Duration // when the latest of them ended
 
 	// The remaining fields concern only the reads since [Baseline.BeginFinalReads].
 	isRead      bool
@@ -223,14 +227,15 @@ func (b *Baseline) addPart(part history.Input, a attempt, op history.Op) {
 		key.isRead = key.isRead || op.IsGone() // that is an answer too, which the check of durability judges
 		if !b.hasFaults && !isRoutineRefusal(op) {
 			key.earlyRefusers[op.Node] = true
-			if stores && key.earlyServers[op.Node] && b.updates.earlyServers[op.Node] {
+			if stores && key.earlyServers[op.Node] && b.updates.earlyServers[op.Node] && b.lastServed >= key.earlyFailedAt {
 				key.earlyFailedUpdates++
+				key.earlyFailedAt = op.End
 			}
 		}
 		return
 	}
 
-	key.servers[op.Node] = true
+	key.servers[op.Node], b.lastServed = true, op.Start
 	if !b.hasFaults {
 		key.earlyServers[op.Node] = true
 	}
@@ -297,7 +302,8 @@ func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
 	for _, name := range b.Unread() {
 		if key := b.keys[name]; key.failedReads > 0 {
 			gap := newGap(Unreadable, key.lastFailure, key.failedReads, until)
-			gap.Keys, gap.KeyCount, gap.Conclusive = []string{name}, 1, true
+			gap.Keys, gap.KeyCount = []string{name}, 1
+			gap.Conclusive = b.clients.Count >= len(b.clients.Nodes) // the final reads ask only the nodes that have a client
 			gaps = gaps.With(gap)
 		}
 	}
@@ -307,7 +313,8 @@ func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
 // HasStored reports whether any operation has stored something.
 func (b *Baseline) HasStored() bool { return b.lastUpdate > 0 }
 
-// served reports whether a request of the given function has succeeded through node n.
+// served reports whether a request of the given function has succeeded through node n. Any transaction counts for
+// a read-only one, which some workloads send only at the end.
 func (b *Baseline) served(f history.Func, n history.NodeID) bool {
-	return b.isServed[attempt{form{function: f}, n}]
+	return b.isServed[attempt{form{function: f}, n}] || f == readOnlyTxn && b.served(history.Txn, n)
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // This file guesses which node must serve which request. In some stores only the leader serves, and in others each key
-// lives on a few nodes, but few descriptions say so. A wrong guess makes a run unknown, because a node's refusal accuses
-// no store while another node serves.
+// lives on a few nodes, but few descriptions say so. If a node rightly refuses what it seemed to owe, the run is only
+// unknown; see [Probe.CrossCheck].
 
 // owes reports whether node n itself must serve requests of form f on key. That is empty for a new key.
 func (b *Baseline) owes(n history.NodeID, f form, key string) bool {

@@ -41,6 +41,8 @@ type script struct {
 	failedAt    int // the position of its step
 	// isWithinLag is set if the latest failure was a stale read that the store's promise still allowed.
 	isWithinLag bool
+	// hasLostAnswer is set once an operation has had an unknown outcome.
+	hasLostAnswer bool
 	// gap is set once the probe has given up on the script; see [Probe.Stop].
 	gap *Gap
 	// crossChecks counts the further failures of the step at which it gave up.
@@ -218,12 +220,15 @@ func (s *script) fail(b *Baseline, op history.Op) {
 		s.via = (s.via + 1) % len(b.clients.Nodes)
 	}
 
-	// An election can also fail the last updates of a key, so the history alone does not show that it is full.
+	// Chance can also fail the last updates of a key, so the history alone does not show that it is full.
 	isOldUpdate := current.stores() && (old != nil || current.form == wideTxn) && s.failures >= len(b.clients.Nodes)
 	if isOldUpdate && old != nil && old.earlyFailedUpdates >= FailuresMin && op.In.F != history.Acquire {
 		b.limitsKeys = true
 	}
-	mayBeHeld := old != nil && old.holders > 0 && op.In.F == history.Acquire && op.Outcome == history.Failed
+
+	// A lock that the script itself has acquired is no excuse, unless its holder has left after a lost answer.
+	mayBeStuck := old != nil && old.holders > 0 && (s.furthest == 0 || s.hasLostAnswer)
+	mayBeHeld := mayBeStuck && op.In.F == history.Acquire && op.Outcome == history.Failed
 	canAwaitExpiry := b.clients.Object == history.OnLease && b.clients.OnVirtualTime
 	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
 
@@ -243,6 +248,7 @@ func (s *script) noteFailure(b *Baseline, op history.Op) {
 	s.lastFailure, s.failedAt, s.isWithinLag = op, s.at, false
 	s.due = op.End + min(pauseMin<<min(s.failures, 10), pauseMax)
 	s.failures++
+	s.hasLostAnswer = s.hasLostAnswer || op.Outcome == history.Unknown
 	if op.In.F == history.Transfer && op.Outcome == history.Failed {
 		s.refusals++
 	}

@@ -73,6 +73,8 @@ func TestRareStores(t *testing.T) {
 		{"an old lock refuses everything", workloads.Lock(), nil, lasting(AllUpdates, OneKey, "", Refusal)},
 		{"old leases cannot be released", workloads.Lease(), nil, lasting(Operations(history.Release), OldKeys, "", Empty)},
 		{"one of two gateways hangs", workloads.Lock(), []Oddity{Gateways, SlowAnswers}, lasting(AllUpdates, AllKeys, "n1", Hang)},
+		{"one node refuses final transactions", workloads.WriteSkew(), nil, lasting(AllReads, AllKeys, "n1", Refusal)},
+		{"old locks cannot be released", workloads.FencedLock(), []Oddity{ExpiringSessions}, lasting("release", OldKeys, "", Empty)},
 		{"a lagging log freezes", workloads.Log(), []Oddity{LaggingReads}, lasting(AllReads, AllKeys, "n2", Stale)},
 		{"old logs drop appends", workloads.Log(), nil, lasting(AllUpdates, OldKeys, "", Stale)},
 		{"a queue never becomes empty", workloads.Queue(), nil, lasting(Operations(history.Dequeue), AllKeys, "", Stale)},
