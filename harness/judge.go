@@ -174,6 +174,11 @@ func (j *runJudge) check(
 		object = checker.Verdict{} // discard the verdict on a property that the store did not promise
 	}
 	lost := promised.CheckDurability(ctx, p, property, lim)
+	if lost.Status == checker.Valid && allowed.Status == checker.Valid {
+		if final := promised.CheckFinalStates(ctx, p, property, lim); final.Status != checker.Valid {
+			lost = final
+		}
+	}
 	others := j.checkProperties(ctx, h, lim)
 
 	// Porcupine comes after the checks that the verdict needs, so that it cannot take their time.

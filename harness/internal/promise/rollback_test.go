@@ -60,9 +60,9 @@ func testRollback(t *testing.T, update history.Func, value history.Value) {
 	require.Equal(t, checker.Valid, status(false, true, nemesis.Definition{Name: "kill", Effect: nemesis.Crashes}))
 }
 
-// judgeScript judges one key's operations, such as "add 1; add? 2; read [1,2]; kill; heal". A question mark stands for
+// parseScript returns a checker for one key's operations, such as "add 1; add? 2; read [1,2]; kill; heal". A question mark stands for
 // an unknown outcome.
-func judgeScript(t *testing.T, p checker.Property, crash, script string) checker.Verdict {
+func parseScript(crash, script string) Checker {
 	b, c := history.NewBuilder(), Checker{Promise: Promise{Crash: crash}}
 	var now, killed time.Duration
 	for i, step := range strings.Split(script, "; ") {
@@ -78,7 +78,7 @@ func judgeScript(t *testing.T, p checker.Property, crash, script string) checker
 				c.Outages = append(c.Outages, Outage{From: killed, To: now})
 			}
 		default:
-			op := history.Op{In: history.Input{F: history.Func(strings.TrimSuffix(word, "?")), Value: history.Value(value)}}
+			op := history.Op{In: history.Input{F: history.Func(strings.TrimSuffix(word, "?")), Key: "x", Value: history.Value(value)}}
 			if !strings.HasSuffix(word, "?") {
 				op.Outcome = history.OK
 			}
@@ -90,7 +90,11 @@ func judgeScript(t *testing.T, p checker.Property, crash, script string) checker
 		}
 	}
 	c.History = judge.Hold(b.History(now))
-	_, v := c.CheckProperty(t.Context(), p, checker.Limits{})
+	return c
+}
+
+func judgeScript(t *testing.T, p checker.Property, crash, script string) checker.Verdict {
+	_, v := parseScript(crash, script).CheckProperty(t.Context(), p, checker.Limits{})
 	return v
 }
 
