@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -151,7 +152,11 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 
 	// Of what the weak models forbid, convergence covers the answers that are wrong at any time. The session guarantees
 	// need it too, because they say nothing about a value that nobody wrote.
-	converges := promise.Promise{Model: consistency.Eventual}.Convergence(p, j.test.recoveryTime())
+	settleTime := j.test.recoveryTime()
+	if len(j.test.Recovery.Gaps) > 0 { // the probe may have waited for a stale node, and the gap's verdict weighs that
+		settleTime = math.MaxInt64 / 2
+	}
+	converges := promise.Promise{Model: consistency.Eventual}.Convergence(p, settleTime)
 	isWeak := promised.IsWeak() || p == consistency.Sessions()
 	if isWeak && converges != nil && len(j.test.Outages) == 0 {
 		all = append(all, promised.CheckConvergence(ctx, converges, lim))

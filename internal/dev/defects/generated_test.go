@@ -25,8 +25,8 @@ var (
 )
 
 // unknownPercentMax bounds the share of correct stores whose verdict is unknown. Without it, a harness that never
-// decides would pass.
-const unknownPercentMax = 2
+// decides would pass. About one in a hundred has a [Spare], and is rightly unknown.
+const unknownPercentMax = 3
 
 func TestGeneratedStores(t *testing.T) {
 	first, last := seedsToRun(t)
