@@ -15,7 +15,7 @@ const (
 	rangeOneIn = 5 // of the reads
 
 	// Batches have keys of their own, because the model of a register knows nothing of them. They move on to a new group
-	// of keys from time to time, since one delete of unknown outcome excuses the absence of its key for good.
+	// of keys from time to time, so that old batches stay in the store, where the final reads notice their loss.
 	groupKeys       = 4
 	batchesPerGroup = 16
 

@@ -12,8 +12,8 @@ import (
 // ScanBetweenOutages checks revisions and lasting watches separately in each period between outages, because a store
 // that has lost its data starts a new sequence of revisions.
 //
-// The verdict is that of the first period with a violation. If there is none, one valid period is enough: another may
-// be too short for any watch to deliver a change.
+// The verdict is that of the first period with a violation. If there is none, a doubt about any period counts. But
+// watches need to deliver a change in only one of them, since another may be too short.
 func ScanBetweenOutages(
 	log changes.Log, outages []Outage, keys iter.Seq2[string, []history.Op], faults []history.Span,
 ) (verdict checker.Verdict) {
@@ -22,7 +22,9 @@ func ScanBetweenOutages(
 		if v.Status == checker.Invalid || v.Kind == checker.NotUnderstood {
 			return v
 		}
-		if verdict.Status != checker.Valid {
+
+		isDoubt := v.Status == checker.Unknown && v.Kind != checker.ThinEvidence
+		if period == 0 || verdict.Kind == checker.ThinEvidence || isDoubt {
 			verdict = v
 		}
 	}

@@ -159,10 +159,10 @@ type scan struct {
 	delivered bool                    // some watch has delivered any other event
 	malformed *history.Op             // an operation that could not be read
 	findings  []finding               // the earliest violation of each kind so far
-	doubt     string                  // why the final reads prove nothing
+	doubt     string                  // why the answers prove nothing
 
 	guesses []guess
-	excuse  *history.Op // the first pending request without a guess that had to explain an answer
+	excuse  excuse // the first that needs a further guess
 }
 
 // newScan builds the model of a history, and reports the operations that disagree about an entry.

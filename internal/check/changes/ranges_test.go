@@ -151,3 +151,17 @@ func TestMalformedBatchesAndRangesProveNothing(t *testing.T) {
 		require.Equal(t, checker.NotUnderstood, fullLog.Scan(inTurn(op).ByKey(), nil).Kind, "%v", op)
 	}
 }
+
+func TestASearchThatGivesUpProvesNothing(t *testing.T) {
+	// The range read finds half of a batch, which may have any revision up to that of the read.
+	judge := func(revision uint64, rows history.Value) checker.Verdict {
+		h := inTurn(bothKeys, ending(history.Unknown, movesKey), rangeAt("ka", revision, `[]`), rangeAt("kb", revision, rows))
+		return fullLog.Scan(h.ByKey(), nil)
+	}
+	require.Equal(t, checker.Invalid, judge(20, `[[7,"kb",3]]`).Status)
+	require.Equal(t, checker.Valid, judge(1<<40, `[[8,"kb",4]]`).Status)
+
+	v := judge(1<<40, `[[7,"kb",3]]`)
+	require.Equal(t, checker.Unknown, v.Status)
+	require.Contains(t, v.Reason, "no watch passed the revisions")
+}

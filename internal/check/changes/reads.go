@@ -225,7 +225,7 @@ func (s *scan) match(v view, low, high uint64) (uint64, *mismatch) {
 }
 
 // earliestMatch returns the lowest revision from low to high at which observer may have found row, or never. If
-// that takes an unseen change, it notes the request in s.excuse.
+// that takes an unseen change, it notes the excuse.
 func (s *scan) earliestMatch(row history.Change, low, high uint64, observer *history.Op) uint64 {
 	for low = max(low, row.Revision); low <= high && low != never; {
 		state, next := s.stateAt(row.Key, low)
@@ -237,7 +237,7 @@ func (s *scan) earliestMatch(row history.Change, low, high uint64, observer *his
 		}
 
 		if unseen, request := s.earliestUnseen(state, row.Value, observer); unseen < next && unseen <= high {
-			s.excuse = cmp.Or(s.excuse, request)
+			s.noteExcuse(excuse{request, unseen, max(low, unseen)}, observer)
 			return max(low, unseen)
 		}
 		low = next
