@@ -44,10 +44,12 @@ func (t Test) knowsCompactions() bool {
 
 // withoutAnswerChecks returns p without the checks of what reads and deletes say about revisions, if p has them. A
 // store that has lost a write fails those too, which would give one bug two signatures.
+//
+// A weak promise keeps them: its registers need not be linearizable, and no other check covers its range reads.
 func withoutAnswerChecks(p checker.Property) checker.Property {
 	scanned, _ := p.(checker.Scanned)
 	log, ok := scanned.Scanner.(promisedLog)
-	if !ok {
+	if !ok || log.test.guarantees().IsWeak() {
 		return p
 	}
 	log.ReadRevisions, log.DeleteRevisions, log.KnowsCompactions = false, false, false

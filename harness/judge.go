@@ -205,7 +205,8 @@ func (j *runJudge) check(
 		allowed = promised.ApplyModel(p, object, r.Consistency)
 	}
 	isLinearizable := impliesConvergence && property.Status == checker.Valid
-	if origins := t.origins(j.workload); origins != nil && !isLinearizable && allowed.Status != checker.Invalid {
+	isUncovered := !isLinearizable || pipeline.HasWatches(p) && promised.IsWeak() // p says nothing of watches and ranges
+	if origins := t.origins(j.workload); origins != nil && isUncovered && allowed.Status != checker.Invalid {
 		others = append(others, h.Check(ctx, origins, lim))
 	}
 	j.result.BrokenKeys = checker.BrokenKeys(allowed)

@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // Origins returns the property that every value in an answer comes from a request. However far a replica lags, and
@@ -33,14 +34,35 @@ func (origins) Name() string { return "origins of values" }
 
 // Scan implements checker.Scanner.
 func (p origins) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
+	var spanning object // lasting watches, batches and range reads
 	for key, ops := range keys {
-		if f := p.check(object{key: key, ops: ops}); f.isViolation() {
-			v := property{}.verdict(key, f, faults)
-			v.Property = p.Name()
+		if len(ops) > 0 && ops[0].In.F.SpansKeys() {
+			spanning = object{key: key, ops: append(spanning.ops, ops...)}
+		} else if v := p.judge(object{key: key, ops: ops}, faults); v.Status != checker.Valid {
 			return v
 		}
 	}
-	return checker.Verdict{Property: p.Name(), Status: checker.Valid}
+
+	// Their answers hold the values of the registers too.
+	if len(spanning.ops) > 0 {
+		for _, ops := range keys {
+			for _, op := range ops {
+				if !op.In.F.SpansKeys() && !op.Looked() {
+					spanning.ops = append(spanning.ops, op)
+				}
+			}
+		}
+	}
+	return p.judge(spanning, faults)
+}
+
+func (p origins) judge(o object, faults []history.Span) checker.Verdict {
+	v := checker.Verdict{Status: checker.Valid}
+	if f := p.check(o); f.isViolation() {
+		v = property{}.verdict(o.key, f, faults)
+	}
+	v.Property = p.Name()
+	return v
 }
 
 // keyValue is a value or an element of one key.
@@ -49,15 +71,17 @@ type keyValue struct {
 	value history.Value
 }
 
-// check checks the operations on one key, or all transactions, against the rules of [Origins].
+// check checks the operations on one key, or all that span keys, against the rules of [Origins].
 func (p origins) check(o object) finding {
 	writes := map[keyValue][]*history.Op{}
+	isWritten := map[string]bool{}
 	for i := range o.ops {
 		op := &o.ops[i]
 		for _, m := range stepsOf(op) {
 			if m.F != history.Read {
 				kv := keyValue{m.Key, m.Value}
 				writes[kv] = append(writes[kv], op)
+				isWritten[m.Key] = true
 			}
 		}
 	}
@@ -73,7 +97,8 @@ func (p origins) check(o object) finding {
 		}
 
 		for _, m := range stepsOf(op) {
-			if m.F != history.Read {
+			isForeign := op.In.F.SpansKeys() && !isWritten[m.Key] // others may share the store
+			if m.F != history.Read || isForeign {
 				continue
 			}
 			if f := p.checkRead(o, op, m, writes); f.isViolation() {
@@ -103,7 +128,7 @@ func (p origins) checkRead(o object, op *history.Op, read history.Micro, writes 
 		}
 
 		shown := show(v)
-		if op.In.F == history.Txn {
+		if op.In.F == history.Txn || op.In.F.SpansKeys() {
 			shown += " in " + history.ShowKey(read.Key)
 		}
 		return finding{kind: unexplainedAnswer, culprit: op, others: writers, sentence: o.name(op) + " showed " + shown + objection}
@@ -118,7 +143,15 @@ func stepsOf(op *history.Op) (steps []history.Micro) {
 	}
 
 	switch f := op.In.F; {
-	case op.Outcome == history.Failed, f.SpansKeys():
+	case op.Outcome == history.Failed:
+	case f == history.Batch:
+		for _, u := range changes.ParseBatch(op.In.Value) {
+			steps = append(steps, history.Micro{F: history.Write, Key: u.Key, Value: u.Value})
+		}
+	case f.SpansKeys():
+		for c := range op.Out.Value.Changes() {
+			steps = append(steps, history.Micro{F: history.Read, Key: c.Key, Value: c.Value})
+		}
 	case f == history.Txn:
 		return slices.Collect(op.Done().Micros())
 	case f == history.Watch:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/check/changes"
 )
 
 // This file damages one answer of a run.
@@ -31,10 +32,11 @@ const alien = 99
 func (r run) damaged(rng *rand.Rand) (_ run, original history.Op, d damage) {
 	for {
 		original, d = pick(rng, r.Ops), pick(rng, damages)
-		if op := r.damageAnswer(rng, original, d); op != original {
-			r.Ops = slices.Clone(r.Ops)
-			r.Ops[op.ID] = op
-			return r, original, d
+		copied := r
+		copied.Ops = slices.Clone(r.Ops)
+		copied.Ops[original.ID] = r.damageAnswer(rng, original, d)
+		if copied.Ops[original.ID] != original && !copied.hasSilentWatches() { // those rightly prove nothing
+			return copied, original, d
 		}
 	}
 }
@@ -56,6 +58,12 @@ func (r run) damageAnswer(rng *rand.Rand, op history.Op, d damage) history.Op {
 		}
 
 	case op.Outcome == history.Failed:
+
+	case r.hasWatches() && d == foreign && rng.IntN(3) == 0:
+		op.Out.Revision = r.drawRevision(rng)
+
+	case op.In.F == history.Follow, op.In.F == history.Range:
+		op.Out.Value = r.damageChanges(rng, op, d)
 
 	case op.In.F == history.Txn:
 		steps := slices.Collect(op.Out.Value.Micros())
@@ -80,6 +88,40 @@ func (r run) damageAnswer(rng *rand.Rand, op history.Op, d damage) history.Op {
 		op.Out.Value = r.damageValue(rng, op.Out.Value, d)
 	}
 	return op
+}
+
+// drawRevision returns a revision that the store has passed, or the next.
+func (r run) drawRevision(rng *rand.Rand) uint64 {
+	_, newest := r.states[len(r.states)-1].journal()
+	return 1 + rng.Uint64N(newest+1)
+}
+
+// damageChanges is like damageValue for the result of a lasting watch or a range read.
+func (r run) damageChanges(rng *rand.Rand, op history.Op, d damage) history.Value {
+	q, _ := changes.ParseQuery(op.In.Value)
+	events := slices.Collect(changes.Events(op.Out.Value))
+	j, _ := pick(rng, r.states).journal()
+	writes := filter(j, func(c history.Change) bool { return c.Value != history.Absent })
+
+	switch {
+	case d == empty && op.In.F == history.Range && q.Revision > 0 && rng.IntN(2) == 0:
+		return changes.Compacted
+	case d == empty:
+		events = nil
+	case d == repeated && len(writes) > 0 && rng.IntN(2) == 0:
+		events = slices.Insert(events, rng.IntN(len(events)+1), changes.Event{Change: pick(rng, writes)})
+	case d == reordered && op.In.F == history.Range && rng.IntN(2) == 0:
+		return history.Changes(j.rows(q.Prefix, r.drawRevision(rng))...)
+	case len(events) == 0:
+		return op.Out.Value
+	case d == foreign && rng.IntN(2) == 0:
+		events[rng.IntN(len(events))].Revision = r.drawRevision(rng)
+	case d == foreign:
+		events[rng.IntN(len(events))].Value = history.Int(alien)
+	default:
+		return r.damageValue(rng, op.Out.Value, d)
+	}
+	return changes.EventList(events...)
 }
 
 // relation names the damage of giving op the answer of another operation.

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -48,7 +49,8 @@ var promises = map[string]harness.Test{
 	"on-request":         {CompactsOnRequest: true},
 }
 
-// promisesFor returns the promises by name, with the isolation levels if w has transactions.
+// promisesFor returns the promises by name, with the isolation levels if w has transactions. If it has lasting watches,
+// each promise also comes with store-wide revisions.
 func promisesFor(t *testing.T, w workloads.Workload) map[string]harness.Test {
 	all := map[string]harness.Test{}
 	for field := range reflect.TypeFor[declared.Promise]().Fields() {
@@ -63,6 +65,14 @@ func promisesFor(t *testing.T, w workloads.Workload) map[string]harness.Test {
 	if w.Object == history.OnStore {
 		for _, l := range isolation.Levels {
 			all["level-"+string(l)] = harness.Test{Level: l}
+		}
+	}
+	if (run{workload: w}).hasWatches() {
+		for word, test := range maps.Clone(all) {
+			if !test.StoreWideRevisions {
+				test.StoreWideRevisions = true
+				all[word+",store-wide"] = test
+			}
 		}
 	}
 	return all
@@ -96,9 +106,6 @@ func TestVerdictsOnDamagedAnswersFollowTheSpecification(t *testing.T) {
 	})
 
 	for _, w := range workloads.All() {
-		if w.Name == "lasting-watch" {
-			continue
-		}
 		for name, promise := range promisesFor(t, w) {
 			t.Run(w.Name+"/"+name, func(t *testing.T) {
 				t.Parallel()
@@ -113,20 +120,14 @@ func TestVerdictsOnDamagedAnswersFollowTheSpecification(t *testing.T) {
 }
 
 func damageRuns(t *testing.T, w workloads.Workload, promise harness.Test, histories int, counts *tally) {
-	name := fnv.New64()
-	name.Write([]byte(t.Name()))
-	rng := rand.New(rand.NewPCG(*seedFlag, name.Sum64()))
-	dir := harness.Dir(t.TempDir())
+	rng, dir := newRand(t), harness.Dir(t.TempDir())
 
 	for range histories / damagesPerRun {
-		correct := record(rng, w, promise)
+		correct := record(rng, w, promise, 1)
 		for !correct.isSmall() || !correct.isThorough() {
-			correct = record(rng, w, promise)
+			correct = record(rng, w, promise, 1)
 		}
-		require.True(t, correct.isLegal(), "the specification refuses a correct run:\n%v", correct)
-		test, err := json.Marshal(correct.test)
-		require.NoError(t, err)
-		require.NoError(t, os.WriteFile(filepath.Join(string(dir), "test.json"), test, 0o600)) // without WriteTest's fsync
+		require.False(t, correct.allows(checker.Invalid), "the specification refuses a correct run:\n%v", correct)
 		requireAgreement(t, dir, correct, "no damage")
 
 		for range damagesPerRun {
@@ -136,22 +137,79 @@ func damageRuns(t *testing.T, w workloads.Workload, promise harness.Test, histor
 	}
 }
 
-// requireAgreement judges the run, and fails the test if the verdict contradicts the specification.
-func requireAgreement(t *testing.T, dir harness.Dir, r run, change string) checker.Status {
+// The specification is too slow for these, but they have many more updates that no watch has passed.
+func TestLongCorrectRunsWithWatchesAreValid(t *testing.T) {
+	w := workloads.LastingWatch()
+	for name, promise := range promisesFor(t, w) {
+		t.Run(w.Name+"/"+name, func(t *testing.T) {
+			t.Parallel()
+			rng, dir := newRand(t), harness.Dir(t.TempDir())
+			for range *historiesFlag / damagesPerRun {
+				r := record(rng, w, promise, 8)
+				v := judge(t, dir, r)
+				require.NotEqual(t, checker.Invalid, v.Status, "%s\n%v", v.Reason, r)
+				if r.isThorough() && r.isJudged() {
+					require.Equal(t, checker.Valid, v.Status, "%s\n%v", v.Reason, r)
+				}
+			}
+		})
+	}
+}
+
+func TestAStaleRegisterHidesNoLostBatch(t *testing.T) {
+	rng, dir := newRand(t), harness.Dir(t.TempDir())
+	for _, name := range []string{"stale", "eventual"} {
+		r := record(rng, workloads.LastingWatch(), promises[name], 8)
+		for !r.isThorough() {
+			r = record(rng, workloads.LastingWatch(), promises[name], 8)
+		}
+
+		for i, op := range r.Ops {
+			if op.In.F == history.Read && r.isMain(op) {
+				r.Ops[i].Out = history.Output{}
+			}
+		}
+		v := judge(t, dir, r)
+		require.Equal(t, checker.Valid, v.Status, "%s: %s", name, v.Reason)
+
+		for i, op := range r.Ops {
+			if op.In.F == history.Range && r.isFinal(op) {
+				r.Ops[i].Out = history.Output{Value: history.List()}
+			}
+		}
+		require.NotEqual(t, checker.Valid, judge(t, dir, r).Status, name)
+	}
+}
+
+// newRand returns a generator that depends on the seed and on the name of the test.
+func newRand(t *testing.T) *rand.Rand {
+	name := fnv.New64()
+	name.Write([]byte(t.Name()))
+	return rand.New(rand.NewPCG(*seedFlag, name.Sum64()))
+}
+
+// judge stores r in dir, and returns the verdict of the whole run.
+func judge(t *testing.T, dir harness.Dir, r run) checker.Verdict {
+	test, err := json.Marshal(r.test)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(string(dir), "test.json"), test, 0o600)) // without WriteTest's fsync
+
 	var file bytes.Buffer
 	require.NoError(t, history.Encode(&file, r.History))
 	require.NoError(t, os.WriteFile(dir.History(), file.Bytes(), 0o600))
 	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
 	result, err := harness.JudgeWith(t.Context(), dir, r.workload, options)
-	require.NoError(t, err, "%s:\n%v", change, r)
+	require.NoError(t, err, "%v", r)
+	return result.Checks
+}
 
-	v := result.Checks
+// requireAgreement judges the run, and fails the test if the verdict contradicts the specification.
+func requireAgreement(t *testing.T, dir harness.Dir, r run, change string) checker.Status {
+	v := judge(t, dir, r)
 	var isWrong bool
 	switch v.Status {
-	case checker.Valid:
-		isWrong = !r.isLegal()
-	case checker.Invalid:
-		isWrong = r.isLegal()
+	case checker.Valid, checker.Invalid:
+		isWrong = !r.allows(v.Status)
 	default:
 		isWrong = r.isWeak() && r.inventsValue()
 		if r.isJudged() {

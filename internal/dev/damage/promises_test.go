@@ -3,11 +3,20 @@ package damage
 import (
 	"slices"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/history"
 )
 
 // This file says what each promise means.
+
+// allows reports whether a verdict, Valid or Invalid, is right for the run.
+func (r run) allows(verdict checker.Status) bool {
+	if r.hasWatches() {
+		return r.allowsForWatches(verdict)
+	}
+	return r.isLegal() == (verdict == checker.Valid)
+}
 
 // isLegal reports whether the run keeps its promise. For a pair that is not judged, see isJudged, it asks for sequential
 // consistency, which implies the weaker promises.
@@ -45,6 +54,8 @@ func (r run) isJudged() bool {
 	kind, name := r.workload.Object, r.workload.Name
 	hasPlainRegisters := name == "register" || name == "session"
 	switch {
+	case r.hasWatches() && r.mayRewrite():
+		return false
 	case r.test.Promised == "sequential":
 		return hasPlainRegisters || kind == history.OnStore
 	case r.test.Promised == "causal":
@@ -191,6 +202,13 @@ func writerOf(ops []history.Op, key string, v history.Value) (history.Op, bool) 
 func (r run) inventsValue() bool {
 	ops := singleKeyed(r.Ops)
 	for _, op := range ops {
+		if op.In.F.SpansKeys() {
+			if r.inventsChange(op) {
+				return true
+			}
+			continue
+		}
+
 		found := r.found(op)
 		for i, v := range found {
 			writer, ok := writerOf(ops, op.In.Key, v)

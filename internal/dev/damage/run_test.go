@@ -55,12 +55,17 @@ type recorder struct {
 	durable state // what is left if a crash takes all that it may
 }
 
-// record plays a run of w. Each operation takes effect at a random moment between its two events. A few fail, or lose
+// record plays a run of w, of scale times a dozen operations or so.
+//
+// Each operation takes effect at a random moment between its two events. A few fail, or lose
 // their answers. If the promise lets a crash take data, then a crash comes halfway.
-func record(rng *rand.Rand, w workloads.Workload, promise harness.Test) run {
+func record(rng *rand.Rand, w workloads.Workload, promise harness.Test, scale int) run {
 	r := &recorder{rng: rng, builder: history.NewBuilder(), durable: state{}}
 	r.run = run{workload: w, test: promise, states: []state{{}}}
 	r.test.Workload, r.test.Clients, r.test.Recover = w.Name, clients, harness.Duration(recoverTime)
+	if r.hasWatches() {
+		r.test.With, r.test.DeleteRevisions = w.Extras, true
+	}
 	r.test.Nodes = []history.NodeID{"n1", "n2"}[:1+rng.IntN(2)]
 	for slot := range clients {
 		node := r.test.Nodes[slot%len(r.test.Nodes)]
@@ -70,7 +75,11 @@ func record(rng *rand.Rand, w workloads.Workload, promise harness.Test) run {
 	half := 5 + rng.IntN(3)
 	if w.Object == history.OnStore {
 		half = 3
+	} else if r.hasWatches() { // it has seven functions
+		half = 8
 	}
+	half *= scale
+
 	phases := w.Phases(workloads.Options{
 		Clients: clients, Nodes: len(r.test.Nodes), Keys: 1, OpsPerKey: 8 + rng.IntN(8), Reads: 0.45, TxnLength: 3, With: r.test.With,
 	})
@@ -107,6 +116,9 @@ func (r *recorder) playUntil(g workloads.Generator, operations int) {
 	for len(r.executed) < operations {
 		slot := r.rng.IntN(clients)
 		switch open := r.open[slot]; {
+		case r.hasWatches() && r.rng.IntN(60) == 0:
+			r.states = append(r.states, r.current().compacted())
+			r.test.Compactions = append(r.test.Compactions, history.Period{From: r.tick(), To: r.tick()})
 		case open == nil:
 			r.invoke(g, slot)
 		case r.rng.IntN(20) == 0:
@@ -207,28 +219,42 @@ func (r *recorder) crash(g workloads.Generator) {
 	}
 }
 
-// isSmall reports whether the specification can try all orders quickly. An update of unknown outcome fits almost anywhere.
+// isSmall reports whether the specification can try all orders quickly. An update of unknown outcome fits almost anywhere,
+// and so does one without a revision in a sequence of changes.
 func (r run) isSmall() bool {
 	updates := filter(r.Ops, mayHaveUpdated)
-	return len(updates)-len(filter(updates, succeeded)) <= 2
+	isCertain := func(op history.Op) bool { return succeeded(op) && (op.Out.Revision > 0 || !r.hasWatches()) }
+	return len(updates)-len(filter(updates, isCertain)) <= 2
 }
 
 // isThorough reports whether the run has all that a longer one is sure to have. Without that, it rightly proves nothing.
 func (r run) isThorough() bool {
 	main := filter(r.Ops, func(op history.Op) bool { return r.isMain(op) && succeeded(op) })
-	overlap := func(a, b history.Op) bool { return a.In.Key == b.In.Key && !inRealTime(a, b) && !inRealTime(b, a) }
+	overlap := func(a, b history.Op) bool {
+		return a.In.Key == b.In.Key && !a.In.F.SpansKeys() && !inRealTime(a, b) && !inRealTime(b, a)
+	}
 	if !anyPair(main, overlap) || !slices.ContainsFunc(main, mayHaveUpdated) || !succeeded(r.Ops[len(r.Ops)-1]) {
 		return false
 	}
-	for _, f := range r.workload.Functions {
+	for _, f := range slices.Concat(r.workload.Functions, r.test.With) {
 		worked := func(op history.Op) bool { return op.In.F == f && (f != history.CAS || op.Out.Swapped) }
 		if !slices.ContainsFunc(main, worked) {
 			return false
 		}
+	}
+	if r.hasWatches() {
+		return !r.hasSilentWatches()
 	}
 
 	readsOwnWrite := anyPair(main, func(write, read history.Op) bool {
 		return inSession(write, read) && write.Changed() && read.In == history.Input{F: history.Read, Key: write.In.Key}
 	})
 	return readsOwnWrite || r.workload.Object != history.OnRegister
+}
+
+// hasSilentWatches reports whether the run has lasting watches, and none of them has delivered a change.
+func (r run) hasSilentWatches() bool {
+	return r.hasWatches() && !slices.ContainsFunc(r.Ops, func(op history.Op) bool {
+		return op.In.F == history.Follow && len(slices.Collect(op.Out.Value.Changes())) > 0
+	})
 }

@@ -35,8 +35,15 @@ type result struct {
 // Some requests leave the store a choice: the revision of a write, a token, an ID, the element that a dequeue takes, or
 // the length of a page. They are refused if the choice is not allowed.
 func execute(kind history.Object, s state, in history.Input, choice int64) result {
-	if in.F == history.Txn {
+	switch in.F {
+	case history.Txn:
 		return executeTransaction(s, in)
+	case history.Batch:
+		return executeBatch(s, in, choice)
+	case history.Range:
+		return executeRange(s, in, choice)
+	case history.Follow:
+		return executeFollow(s, in, choice)
 	}
 
 	o := s[in.Key]
