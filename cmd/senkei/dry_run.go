@@ -174,10 +174,17 @@ func printPlanCaveats(out io.Writer, p runsetup.Preview) {
 	if len(p.Schedule.Kinds()) > 0 {
 		printLine(out, "Targets such as leader or one become nodes when their step begins.")
 	}
+	if slices.ContainsFunc(p.Schedule, hasStepTargets) {
+		printLine(out, "The target step-N means the nodes that step N hit, and but-step-N spares them: follower-but-step-N "+
+			"is one other follower, half-but-step-N is half of the followers, and all-but-step-N is all other nodes that can lead.")
+	}
 	if p.Obstacle != nil {
 		fmt.Fprintf(out, "This machine would refuse the run: %v\n", p.Obstacle)
 	}
 }
+
+// hasStepTargets reports whether the table shows a target of s that refers to another step.
+func hasStepTargets(s nemesis.Step) bool { return strings.Contains(describeStep(s), "step-") }
 
 // planJSON is the output of --dry-run with --json.
 type planJSON struct {
