@@ -32,7 +32,9 @@ func (t Test) checkCommand() string {
 	for _, variable := range t.Set {
 		command = command.Flag("set", variable)
 	}
-	if t.Runtime == Virtual { // a mistake in an address may show only there
+
+	// The default is Docker, if it is there. But a script may run only locally, and a wrong address may show only in a simulation.
+	if t.Runtime == "local" || t.Runtime == Virtual {
 		command = command.Flag("runtime", cmdline.RuntimeName(t.Runtime))
 	}
 	return command.String()

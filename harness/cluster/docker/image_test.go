@@ -25,6 +25,23 @@ func TestOnlyExecutablesArePacked(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
+func TestAnInterpreterIsPackedOnlyWithItsFiles(t *testing.T) {
+	if !isELF("/bin/sh") {
+		t.Skip("needs a Linux executable")
+	}
+	python := filepath.Join(t.TempDir(), "python3.11")
+	require.NoError(t, os.Symlink("/bin/sh", python))
+
+	_, err := packRecipe(t.Context(), cluster.Process{Binary: python})
+	require.ErrorContains(t, err, "python3.11 is an interpreter")
+	require.ErrorContains(t, err, "--runtime local")
+	_, err = packRecipe(t.Context(), cluster.Process{Binary: "/bin/sh", Args: []string{python}})
+	require.ErrorContains(t, err, "sh is an interpreter")
+
+	_, err = packRecipe(t.Context(), cluster.Process{Binary: python, Pack: []string{t.TempDir()}})
+	require.NoError(t, err)
+}
+
 func TestPackIncludesLoaderLibrariesAndExtras(t *testing.T) {
 	dynamic := "/bin/sh"
 	loader, err := interpreter(dynamic)

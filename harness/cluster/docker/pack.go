@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -34,6 +35,11 @@ func packRecipe(ctx context.Context, p cluster.Process) (recipe, error) {
 	if err != nil {
 		return recipe{}, err
 	}
+	if len(p.Pack) == 0 && runsScript(p) {
+		return recipe{}, unavailableImagef("%s is an interpreter, and a container would lack its library and your program; "+
+			"pass --runtime local, or name an image that has both, or list their files in pack", filepath.Base(path))
+	}
+
 	files := map[string]bool{path: true}
 	for _, extra := range p.Pack {
 		if err := addGlob(extra, files); err != nil {
@@ -49,6 +55,22 @@ func packRecipe(ctx context.Context, p cluster.Process) (recipe, error) {
 		maps.Copy(files, libraries)
 	}
 	return recipeForFiles(path, files), nil
+}
+
+// Some interpreters cannot even start without their library. Others lack only a script that is a file of this machine.
+var (
+	needsLibrary = regexp.MustCompile(`^(python|pypy|ruby|java)[0-9.]*$`)
+	needsScript  = regexp.MustCompile(`^(node|nodejs|deno|bun|perl|php|lua|bash|dash|sh)[0-9.]*$`)
+)
+
+// runsScript reports whether the binary of p is an interpreter that would fail in an image without further files.
+func runsScript(p cluster.Process) bool {
+	isLocalFile := func(arg string) bool {
+		info, err := os.Stat(arg)
+		return err == nil && info.Mode().IsRegular() && filepath.IsAbs(arg)
+	}
+	name := filepath.Base(p.Binary)
+	return needsLibrary.MatchString(name) || needsScript.MatchString(name) && slices.ContainsFunc(p.Args, isLocalFile)
 }
 
 // recipeForFiles returns the recipe for an image that holds just the given files of this machine, and has the
