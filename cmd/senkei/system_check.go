@@ -54,7 +54,7 @@ func systemCommand() *cobra.Command {
 func systemCheckCommand() *cobra.Command {
 	var o runsetup.Options
 	cmd := &cobra.Command{
-		Use: "check FILE", Short: "Start a described store, and show how each of its answers is understood",
+		Use: "check FILE", Short: "Start a described store, and check that each of its answers is understood",
 		Args: usageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}

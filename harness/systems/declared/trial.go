@@ -37,6 +37,12 @@ const (
 // example, it reads a register both when it is empty and when it holds a value. It logs how each response was
 // classified.
 type Trial struct {
+	// Brief logs only the operations that lead up to a problem or a note, and the number of all in each section.
+	Brief bool
+
+	withheld   [][]string // the lines of the latest operations that Brief has kept from the log
+	operations int        // in the current section, if Brief is set
+
 	d          *Description
 	o          Options
 	w          io.Writer
@@ -113,27 +119,29 @@ func (t *Trial) System() cluster.System {
 //
 // The cluster must have been started from the result of [Trial.System].
 func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
+	defer t.endSection()
+
 	t.cluster = c
 	roles := cluster.RolesOf(c)
 	t.problems = append(t.problems, t.d.unsoundFailRules()...)
 	t.checkLeader(ctx, roles.LeaderNodes())
 	if t.reported["leader"] && t.d.Clients.Of.text == "leader" {
-		t.logf("Nothing else was tried, because clients need the leader.")
+		t.logHeading("Nothing else was tried, because clients need the leader.")
 		return t.problems, nil
 	}
 	t.at = t.chooseNode(ctx, roles)
 	if t.reportExits(ctx) {
-		t.logf("Nothing else was tried.")
+		t.logHeading("Nothing else was tried.")
 		return t.problems, nil
 	}
-	fmt.Fprintf(t.w, "A healthy node:\n")
+	t.logHeading("A healthy node:")
 	t.awaitService(ctx)
 	for _, s := range scripts {
 		if !t.stopped {
 			t.runScript(ctx, s)
 		}
 		if t.stopped {
-			t.logf("Nothing else was tried.")
+			t.logHeading("Nothing else was tried.")
 			return t.problems, nil
 		}
 	}
@@ -205,7 +213,7 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 		}
 		return len(claims) == 1 && leaders[claims[0]]
 	}
-	fmt.Fprintf(t.w, "Who leads:\n")
+	t.logHeading("Who leads:")
 	if t.reported["leader"] {
 		t.logf("  not tried again, as the nodes did not agree before")
 		return
@@ -321,7 +329,7 @@ func (t *Trial) checkOperation(
 		// than report a mistake.
 		//
 		// If the write did happen and was wrongly classified as a failure, the next read will show that.
-		t.logf("    NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
+		t.logRemark("NOTE: the store cannot compare with absent, or the request is wrong: a run counts such a " +
 			"compare-and-set as fail")
 	case op.Outcome == history.Failed && o.changes(in):
 		blame(" counts as fail, although it should have succeeded", ": "+t.failureHint(o, in.F, err))
@@ -361,21 +369,21 @@ func (t *Trial) invoke(
 	if in.F == history.CAS {
 		words = fmt.Sprintf("%s cas from %s to %s", o, cmp.Or(string(in.Expect), "nothing"), in.Value)
 	}
+
+	lines := []string{"  " + words}
 	if len(t.exchanges) == 0 {
-		t.logf("  %s", words)
-		t.logf("    nothing was asked: %v", err)
+		lines = append(lines, fmt.Sprintf("    nothing was asked: %v", err))
 	}
-	for i, e := range t.exchanges {
-		if i == 0 {
-			t.logf("  %s", words)
-		}
-		t.logf("    asked     %s", e.Request)
-		t.logf("    answered  %s", cmp.Or(trimNewline(e.Answer), "(nothing)"))
-		t.logf("    which is  %s%s", e.Is, classificationReason(e))
+	for _, e := range t.exchanges {
+		lines = append(lines,
+			"    asked     "+e.Request,
+			"    answered  "+cmp.Or(trimNewline(e.Answer), "(nothing)"),
+			fmt.Sprintf("    which is  %s%s", e.Is, classificationReason(e)))
 	}
 	if err == nil && out.Value != history.Absent {
-		t.logf("    value     %s", out.Value)
+		lines = append(lines, fmt.Sprintf("    value     %s", out.Value))
 	}
+	t.logOperation(lines)
 	return out, err
 }
 

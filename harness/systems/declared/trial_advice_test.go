@@ -189,3 +189,19 @@ func TestTrialDoesNotWaitForAStepThatShouldFail(t *testing.T) {
 	require.Contains(t, told.String(), "lock release")
 	require.NotContains(t, told.String(), "attempt")
 }
+
+func TestABriefTrialShowsOnlyTheOperationsBeforeAProblem(t *testing.T) {
+	var log strings.Builder
+	trial := NewTrial(read(t, tinyDescription), Options{}, &log)
+	trial.Brief = true
+
+	for _, operation := range []string{"  cas", "  write", "  read"} {
+		trial.logOperation([]string{operation})
+	}
+	trial.reportProblem("the value differs")
+	trial.logOperation([]string{"  delete"})
+	trial.logHeading("Who leads:")
+	trial.reportProblem("nobody")
+
+	require.Equal(t, "  write\n  read\n    WRONG: the value differs\n  tried 4 operations\nWho leads:\n    WRONG: nobody\n", log.String())
+}

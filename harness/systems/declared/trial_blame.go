@@ -23,7 +23,7 @@ func (t *Trial) blame(ctx context.Context, client cluster.Client, o *triedObject
 		return
 	}
 	if mayFollow {
-		t.logf("    NOTE: this is unexpected, but may only follow from the mistake in %s", o.firstWrongFunc)
+		t.logRemark("NOTE: this is unexpected, but may only follow from the mistake in %s", o.firstWrongFunc)
 		return
 	}
 	t.reported[what] = true
@@ -78,7 +78,7 @@ func (t *Trial) readConfirms(ctx context.Context, client cluster.Client, o *trie
 // "stopped". That is no mistake for a client program, which may turn to any node.
 func (t *Trial) reportImpossibleAnswer(o history.Object, f history.Func, state string) {
 	if t.d.Program != nil && len(t.cluster.Nodes()) > 1 {
-		t.logf("    NOTE: ok is right only if the client program got its answer from another node")
+		t.logRemark("NOTE: ok is right only if the client program got its answer from another node")
 		return
 	}
 	t.reportProblem("%s %s: a %s node answered ok: is that the node that was asked?", o, f, state)

@@ -16,7 +16,7 @@ import (
 func (t *Trial) checkClientNode(ctx context.Context, c cluster.Cluster, roles cluster.Roles) error {
 	id := t.at.ID
 	if p, err := cluster.As[cluster.Pauser](c); err == nil {
-		fmt.Fprintf(t.w, "A paused node (every answer is late):\n")
+		t.logHeading("A paused node (every answer is late):")
 		if err := p.Pause(ctx, id); err != nil {
 			return err
 		}
@@ -27,10 +27,10 @@ func (t *Trial) checkClientNode(ctx context.Context, c cluster.Cluster, roles cl
 	}
 	k, err := cluster.As[cluster.Killer](c)
 	if err != nil {
-		t.logf("No node was paused or killed, since Senkei did not start them.")
+		t.logHeading("No node was paused or killed, since Senkei did not start them.")
 		return nil
 	}
-	fmt.Fprintf(t.w, "A node that is down (nobody listens):\n")
+	t.logHeading("A node that is down (nobody listens):")
 	if err := k.Kill(ctx, id); err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (t *Trial) checkClientNode(ctx context.Context, c cluster.Cluster, roles cl
 		return nil
 	}
 
-	fmt.Fprintf(t.w, "The same node, started again with its data:\n")
+	t.logHeading("The same node, started again with its data:")
 	if t.restart(ctx, k, id) {
 		t.checkRecovery(ctx, roles)
 	}
@@ -105,11 +105,11 @@ func (t *Trial) judgeReadBack(ctx context.Context, client cluster.Client, o *tri
 	case why == "":
 	case keepsNothing && len(t.otherNodes()) > 0 && t.d.Promise.Consistency.text != "none":
 		if !t.catchesUp(ctx, client, o, op.In, healthyTimeout) {
-			t.logf("    NOTE: %s. A run reports that, as keeps-nothing lets a store lose data only while all nodes are "+
+			t.logRemark("NOTE: %s. A run reports that, as keeps-nothing lets a store lose data only while all nodes are "+
 				"down. If a node cannot get its state back from the others, write crash: crash-stop", why)
 		}
 	case keepsNothing || t.d.Promise.Consistency.text == "none":
-		t.logf("    lost      %s (the store promises nothing else)", why)
+		t.logRemark("lost      %s (the store promises nothing else)", why)
 	case t.catchesUp(ctx, client, o, op.In, healthyTimeout):
 		t.reportStale(what, why)
 	case t.lost != "":

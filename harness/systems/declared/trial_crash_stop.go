@@ -21,7 +21,7 @@ func (t *Trial) isCrashStop() bool { return t.d.Promise.Crash.text == "crash-sto
 // checkSurvivors checks that the other nodes serve, and have the data, after t.at was killed for good.
 func (t *Trial) checkSurvivors(ctx context.Context, roles cluster.Roles) {
 	t.lost = t.at.ID
-	t.logf("The other nodes, without %s (the promise crash-stop allows no restart):", t.lost)
+	t.logHeading("The other nodes, without %s (the promise crash-stop allows no restart):", t.lost)
 	if len(roles.ClientNodes()) < survivingClusterMin {
 		t.logf("  NOTE: not tried, as %s is no minority. A run needs %d nodes to kill one", t.lost, survivingClusterMin)
 		return

@@ -43,7 +43,7 @@ func (t *Trial) warnIfSlow() {
 		return
 	}
 	enough := (needs + needs/2).Truncate(time.Second) + time.Second // allow for the load and faults of a real run
-	t.logf("SLOW: %s %s took %v. With --op-timeout %v some clients of a run give up earlier, and the outcome is "+
+	t.logHeading("SLOW: %s %s took %v. With --op-timeout %v some clients of a run give up earlier, and the outcome is "+
 		"unknown then. Run with --op-timeout %v, or write times: {op-timeout: %v}",
 		slowest.object, slowest.f, t.minLatency[slowest].Round(time.Millisecond), given, enough, enough)
 }

@@ -20,7 +20,7 @@ func (t *Trial) checkReplicas(ctx context.Context) {
 	if !t.d.hasReplicas() || t.stopped || t.reported["replicas"] {
 		return
 	}
-	fmt.Fprintf(t.w, "The replicas:\n")
+	t.logHeading("The replicas:")
 	problems := len(t.problems)
 	defer func() { t.reported["replicas"] = len(t.problems) > problems }()
 	before, ok := t.awaitOneState(ctx)

@@ -2,6 +2,8 @@ package declared
 
 import (
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 
 	"senkei/internal/base/textfmt"
@@ -41,9 +43,54 @@ func (t *Trial) report(label, text string) (recorded bool) {
 		return false
 	}
 	text = textfmt.Escape(strings.ReplaceAll(t.d.redact(text), "\n", " "))
-	t.logf("    %s: %s", label, text)
+	t.logRemark("%s: %s", label, text)
 	t.problems = append(t.problems, text)
 	return true
+}
+
+// withheldMax is the number of operations that a brief log shows before a remark. A wrong update often shows only in the
+// read that follows it.
+const withheldMax = 2
+
+// logOperation logs the requests and answers of one operation, or withholds them until a remark needs them.
+func (t *Trial) logOperation(lines []string) {
+	if t.w == io.Discard {
+		return
+	}
+
+	t.withheld = append(t.withheld, lines)
+	if t.Brief {
+		t.operations++
+		t.withheld = t.withheld[max(0, len(t.withheld)-withheldMax):]
+	} else {
+		t.logWithheld()
+	}
+}
+
+func (t *Trial) logWithheld() {
+	for _, line := range slices.Concat(t.withheld...) {
+		t.logf("%s", line)
+	}
+	t.withheld = nil
+}
+
+// logRemark logs a line about the latest operation.
+func (t *Trial) logRemark(format string, args ...any) {
+	t.logWithheld()
+	t.logf("    "+format, args...)
+}
+
+// logHeading ends the current section of the log with a line that is not indented.
+func (t *Trial) logHeading(format string, args ...any) {
+	t.endSection()
+	t.logf(format, args...)
+}
+
+func (t *Trial) endSection() {
+	if t.operations > 0 {
+		t.logf("  tried %s", textfmt.Count(t.operations, "operation"))
+	}
+	t.withheld, t.operations = nil, 0
 }
 
 // logf logs one line. The line may quote a server's response, so logf masks secrets and escapes characters

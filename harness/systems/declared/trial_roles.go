@@ -16,7 +16,7 @@ func (t *Trial) checkSupportingRoles(ctx context.Context, c cluster.Cluster) err
 		if role.Clients || len(role.Nodes) == 0 {
 			continue
 		}
-		t.logf("A node of the role %s:", role.Name)
+		t.logHeading("A node of the role %s:", role.Name)
 		if err := t.checkSupportingNode(ctx, c, role.Nodes[0]); err != nil {
 			return err
 		}

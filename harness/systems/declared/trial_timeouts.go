@@ -82,7 +82,7 @@ func (t *Trial) checkPaused(o history.Object, f history.Func, err error) {
 		switch {
 		case wasNotSent || isStepwiseTxn:
 		case mayBeUnsent:
-			t.logf("    NOTE: fail is right only if the client program sent the store nothing; otherwise it " +
+			t.logRemark("NOTE: fail is right only if the client program sent the store nothing; otherwise it " +
 				"has to be info")
 		default:
 			t.reportProblem("%s %s: a time-out counts as fail, but it may still happen: it has to be info", o, f)

@@ -263,7 +263,7 @@ func (t *Trial) catchesUp(
 func (t *Trial) reportStale(what, why string) {
 	promise := t.d.Promise
 	if promise.Consistency.text != "linearizable" || promise.Reads.text == "stale" {
-		t.logf("    NOTE: this result was stale, which the store's promise may allow")
+		t.logRemark("NOTE: this result was stale, which the store's promise may allow")
 		return
 	}
 	if !t.reported[what] {

@@ -18,7 +18,7 @@ import (
 // calls [trial.Run]. sys.Description must not be nil, and the runtime must be available and support sys.
 //
 // It calls starting once the executables are ready, just before the cluster starts. From then on, it writes its
-// progress and the store's replies to out.
+// progress to out.
 func CheckDescription(
 	ctx context.Context, sys systems.System, rt runtimes.Runtime, out io.Writer, starting func(),
 ) (trial.Findings, error) {

@@ -32,8 +32,8 @@ func (f Findings) IsEmpty() bool { return len(f.Mistakes)+len(f.Suspicions) == 0
 // Nodes returns the nodes on which the description of sys is tried.
 func Nodes(sys systems.System) []history.NodeID { return sys.Nodes(cmp.Or(sys.Description.Nodes, 3)) }
 
-// Run tries the description of sys on a new cluster of the runtime rt. It writes its progress and the store's replies to
-// out. sys.Description must not be nil.
+// Run tries the description of sys on a new cluster of the runtime rt. It writes its progress to out, with the store's
+// replies before each problem. sys.Description must not be nil.
 func Run(ctx context.Context, sys systems.System, o systems.Options, rt cluster.Runtime, out io.Writer) (Findings, error) {
 	stopCounting := systems.CountUnsolicitedResponses()
 	defer func() {
@@ -43,6 +43,7 @@ func Run(ctx context.Context, sys systems.System, o systems.Options, rt cluster.
 	}()
 
 	trial, system := sys.NewTrial(o, out)
+	trial.Brief = true
 	c, err := rt.Start(ctx, system, history.OnRegister, Nodes(sys))
 	if err != nil {
 		return Findings{}, fmt.Errorf("start %s: %w", sys.Name, err)
