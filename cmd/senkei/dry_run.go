@@ -176,7 +176,8 @@ func printPlanCaveats(out io.Writer, p runsetup.Preview) {
 	}
 	if slices.ContainsFunc(p.Schedule, hasStepTargets) {
 		printLine(out, "The target step-N means the nodes that step N hit, and but-step-N spares them: follower-but-step-N "+
-			"is one other follower, half-but-step-N is half of the followers, and all-but-step-N is all other nodes that can lead.")
+			"is one other follower, half-but-step-N is half of the followers, and all-but-step-N is all other "+
+			"nodes that can lead.")
 	}
 	if p.Obstacle != nil {
 		fmt.Fprintf(out, "This machine would refuse the run: %v\n", p.Obstacle)

@@ -31,14 +31,23 @@ func ScanBetweenOutages(
 	return verdict
 }
 
-// keysOfPeriod applies [opsOfPeriod] to each key.
+// keysOfPeriod applies [opsOfPeriod] to each key. Later updates stay as failures, because a key that no operation
+// names would pass for somebody else's, and could hold anything.
 func keysOfPeriod(keys iter.Seq2[string, []history.Op], outages []Outage, period int) iter.Seq2[string, []history.Op] {
 	return func(yield func(string, []history.Op) bool) {
 		for key, ops := range keys {
 			if period > 0 {
 				ops = withoutOldStreams(ops, outages[period-1].To)
 			}
-			if !yield(key, opsOfPeriod(ops, outages, period)) {
+
+			left := opsOfPeriod(ops, outages, period)
+			for _, op := range ops {
+				if period < len(outages) && op.Start > outages[period].From && !op.Looked() {
+					op.Outcome, op.Out = history.Failed, history.Output{}
+					left = append(left, op)
+				}
+			}
+			if !yield(key, left) {
 				return
 			}
 		}

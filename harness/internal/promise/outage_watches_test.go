@@ -49,3 +49,15 @@ func TestRevisionsStartAgainAfterAnOutage(t *testing.T) {
 		require.Equal(t, c.want, v.Status, "%s: %s", c.name, v.Reason)
 	}
 }
+
+func TestAWatchMayNotDeliverAWriteOfALaterPeriod(t *testing.T) {
+	b := history.NewBuilder()
+	b.Invoke(0, "n1", history.Input{F: history.Follow, Key: "k", Value: history.Cursor{After: 1}.Value()}, 0)
+	b.Complete(0, history.Output{Value: `[[2,"k1",1]]`}, history.OK, "", time.Second)
+	b.Invoke(0, "n1", history.Input{F: history.Write, Key: "k1", Value: "1"}, 4*time.Second)
+	b.Complete(0, history.Output{Revision: 2}, history.OK, "", 5*time.Second)
+
+	outages := []Outage{{From: 2 * time.Second, To: 3 * time.Second}}
+	v := ScanBetweenOutages(changes.Log{}, outages, b.History(time.Minute).ByKey(), nil)
+	require.Equal(t, checker.Invalid, v.Status)
+}

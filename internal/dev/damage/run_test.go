@@ -224,7 +224,11 @@ func (r *recorder) crash(g workloads.Generator) {
 func (r run) isSmall() bool {
 	updates := filter(r.Ops, mayHaveUpdated)
 	isCertain := func(op history.Op) bool { return succeeded(op) && (op.Out.Revision > 0 || !r.hasWatches()) }
-	return len(updates)-len(filter(updates, isCertain)) <= 2
+	uncertain := len(updates) - len(filter(updates, isCertain))
+	if r.hasWatches() && r.test.Crash == harness.KeepsNothing { // the outage makes more of them uncertain
+		uncertain++
+	}
+	return uncertain <= 2
 }
 
 // isThorough reports whether the run has all that a longer one is sure to have. Without that, it rightly proves nothing.
