@@ -135,7 +135,7 @@ func (t Test) convergence(p checker.Property) checker.Property {
 // origins returns the property that a store whose replicas may lag has under any promise, also one that has no model for
 // the objects of w. It returns nil for other stores, and for a user's own workload, whose values may follow other rules.
 func (t Test) origins(w workloads.Workload) checker.Property {
-	if _, err := workloads.Named(w.Name); err != nil || t.promiseFor(w.Property).Lag == 0 {
+	if !isBuiltIn(w) || t.promiseFor(w.Property).Lag == 0 {
 		return nil
 	}
 	return converge.Origins(w.Object)

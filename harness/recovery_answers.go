@@ -162,6 +162,9 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 		all = append(all, promised.CheckConvergence(ctx, converges, lim))
 	}
 
+	if origins := j.test.origins(j.workload); origins != nil {
+		all = append(all, extended.Check(ctx, origins, lim))
+	}
 	if log, _ := changeLog(j.dir.recorded(j.test, j.workload)); log != nil { // it reads no file, and cannot fail
 		all = append(all, extended.Check(ctx, log, lim))
 	}

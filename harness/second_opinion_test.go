@@ -186,7 +186,8 @@ func TestPorcupineToleratesWhatTheStorePermits(t *testing.T) {
 
 	r = judgeRegisters(t, runOf(t, harness.Test{Promised: "sequential"}, checkertest.Draw(staleRead)),
 		specs.Register.Property, harness.JudgeOptions{})
-	require.Equal(t, checker.Valid, r.Checks.Status, r.Reason)
+	require.Equal(t, checker.Unknown, r.Checks.Status, r.Reason)
+	require.Contains(t, r.Reason, "which this run did not test", "no process reads its own write")
 	require.Nil(t, r.Porcupine, "it cannot judge sequential consistency")
 }
 
