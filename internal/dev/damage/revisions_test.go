@@ -91,8 +91,7 @@ func (e explanation) exists() bool {
 	e.Ops, e.revisions = slices.Clone(e.Ops), map[int]uint64{}
 	var unknown []int
 	for i, op := range e.Ops {
-		q, _ := changes.ParseQuery(op.In.Value)
-		e.top = max(e.top, op.Out.Revision, q.Revision)
+		e.top = max(e.top, op.Out.Revision, namedRevision(op))
 		for event := range changes.Events(op.Out.Value) {
 			e.top = max(e.top, event.Revision)
 		}
