@@ -134,11 +134,7 @@ func (e *explanation) tryRevisions(unknown []int) bool {
 
 // candidates returns the revisions that an update may have, in ascending order. 0 stands for none.
 func (e *explanation) candidates(update history.Op) (all []uint64) {
-	// Renumbering one update is enough for one damaged answer, and keeps the search short.
-	isRenumbered := func(op history.Op) bool {
-		return op.Out.Revision > 0 && e.revisions[op.ID] > 0 && e.revisions[op.ID] != op.Out.Revision
-	}
-	if update.Out.Revision > 0 && (!e.isLenient || slices.ContainsFunc(e.Ops, isRenumbered)) {
+	if update.Out.Revision > 0 && !e.isLenient {
 		return []uint64{0, update.Out.Revision}
 	}
 	for _, op := range e.Ops {
