@@ -221,7 +221,6 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		periods := expect.PeriodsWithDowntimes(applied, r.Test.downtimes(), r.Test.roles(), time.Duration(r.Test.Time))
 		seen, err := r.pollsShowingStalls()
 		if err != nil {
 			return nil, err
@@ -229,9 +228,9 @@ func availability(kinds nemesis.Table) RunProperty {
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.owesNoKindOfFault(),
-			Applied: applied, Periods: periods, Within: r.Test.recoveryTime(),
+			Applied: applied, Within: r.Test.recoveryTime(),
 			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
-		}))
+		}.WithPeriods(r.Test.downtimes())))
 	}
 }
 

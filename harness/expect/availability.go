@@ -60,7 +60,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		e.Caveats = append(e.Caveats,
 			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
 	}
-	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(ProbablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
+	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(probablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
 	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
 
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
@@ -364,9 +364,9 @@ func (s *serviceStats) neverRecovered() (sentences []string) {
 const describedTimeMin = 100 * time.Millisecond
 
 // describeAvailability formats the evidence as sentences. unclear is the service during the [Unclear] periods, and
-// probablyLost the length of the [ProbablyLost] ones.
+// probablyLostTime the length of the [probablyLost] ones.
 func describeAvailability(
-	e *checker.Availability, unclear checker.Service, probablyLost time.Duration, roles cluster.Roles,
+	e *checker.Availability, unclear checker.Service, probablyLostTime time.Duration, roles cluster.Roles,
 ) []string {
 	terms := termsFor(roles)
 	var sentences []string
@@ -388,9 +388,9 @@ func describeAvailability(
 			terms.lost, formatTime(l.Time), textfmt.Number(l.Acknowledged), textfmt.Number(l.Asked)))
 	}
 	// These times are too rough for a count of writes, which would include the first ones after a restart.
-	if probablyLost > gracePeriod {
+	if probablyLostTime > gracePeriod {
 		sentences = append(sentences, fmt.Sprintf("Besides, too many nodes were down, starting or cut off for about %s.",
-			formatTime(probablyLost)))
+			formatTime(probablyLostTime)))
 	}
 	return slices.Concat(sentences, describeRecoveries(e.Recoveries), describeOutages(e.Outages))
 }

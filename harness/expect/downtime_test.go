@@ -16,7 +16,10 @@ func TestDowntimesNeverMakeALossCertain(t *testing.T) {
 
 	require.Equal(t, []Period{
 		{0, 2 * time.Second, Healthy},
-		{2 * time.Second, 4 * time.Second, ProbablyLost},
+		{2 * time.Second, 4 * time.Second, Unclear},
 		{4 * time.Second, 5 * time.Second, Healthy},
 	}, PeriodsWithDowntimes(nil, downtimes, roles, 5*time.Second))
+
+	a := Availability{Nodes: roles.Nodes(), ClientsEnd: 5 * time.Second}.WithPeriods(downtimes)
+	require.Equal(t, probablyLost, a.Periods[1].Health)
 }

@@ -31,9 +31,10 @@ const (
 	// Lost means that no majority can form: no running node has two-way links to enough other running nodes.
 	// For a store that needs no quorum, Lost instead means that every node that serves clients is down.
 	Lost
-	// ProbablyLost is Lost without the certainty that a verdict needs. The missing nodes were starting or had exited, at
+	// probablyLost is Lost without the certainty that a verdict needs. The missing nodes were starting or had exited, at
 	// times that are only roughly known, or an earlier fault may have changed the members.
-	ProbablyLost
+	// Only [Availability.WithPeriods] tells it from Unclear.
+	probablyLost
 )
 
 // Period is an interval of constant Health.
@@ -65,6 +66,17 @@ type Downtime struct {
 
 // PeriodsWithDowntimes is like [PeriodsOfRoles], but also heeds the nodes' downtimes.
 func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles cluster.Roles, end time.Duration) []Period {
+	return findPeriods(applied, downtimes, roles, end, Unclear)
+}
+
+// WithPeriods returns a with the Periods that follow from its faults and the nodes' downtimes, up to a.ClientsEnd.
+func (a Availability) WithPeriods(downtimes []Downtime) Availability {
+	a.Periods = findPeriods(a.Applied, downtimes, a.Roles.For(a.Nodes), a.ClientsEnd, probablyLost)
+	return a
+}
+
+// findPeriods implements [PeriodsWithDowntimes]. probableLoss is the Health that it reports for probablyLost.
+func findPeriods(applied nemesis.Schedule, downtimes []Downtime, roles cluster.Roles, end time.Duration, probableLoss Health) []Period {
 	nodes := roles.Nodes()
 	steps := slices.Clone(applied)
 	for i, s := range steps {
@@ -94,8 +106,8 @@ func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles 
 		inForce = slices.DeleteFunc(inForce, func(s nemesis.Step) bool { return s.At+s.For <= from })
 
 		p := Period{From: from, To: bounds[i+1], Health: healthAt(inForce, downtimes, from, roles)}
-		if changed && p.Health == Lost {
-			p.Health = ProbablyLost
+		if changed && p.Health == Lost || p.Health == probablyLost {
+			p.Health = probableLoss
 		}
 		if n := len(periods); n > 0 && periods[n-1].Health == p.Health {
 			periods[n-1].To = p.To
@@ -170,7 +182,7 @@ func healthAt(inForce nemesis.Schedule, downtimes []Downtime, at time.Duration, 
 	case hasClique(needed, connectedDespite(bad)):
 		return Healthy
 	case isLostWithout(absent):
-		return ProbablyLost
+		return probablyLost
 	default:
 		return Unclear
 	}
