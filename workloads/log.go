@@ -1,7 +1,6 @@
 package workloads
 
 import (
-	"maps"
 	"math/rand/v2"
 	"strconv"
 
@@ -26,15 +25,17 @@ func Log() Workload {
 func logPhases(o Options) Phases {
 	last := int64(0)
 	k := newKeyed(o, func() keyGenerator { return &log{options: o, last: &last} })
-	ends := &logEnds{Generator: k, appends: map[string]int64{}, lengths: map[string]int64{}}
+	ends := &logEnds{Generator: k, logs: map[string]logEnd{}}
 	firstPage := history.Input{F: history.Poll, Value: "0"}
 
 	return Phases{
-		Main:  Timed(ends, o),
-		Final: func() Generator { return finalRequests(k.keys(), firstPage, untilLength(ends.lengths, o.OpsPerKey)) },
+		Main: Timed(ends, o),
+		Final: func() Generator {
+			return finalRequests(k.keys(), firstPage, untilLength(ends.lengths(k.keys()), o.OpsPerKey))
+		},
 		FinalAfter: func(issued []history.Input) Generator {
 			// The answers to these requests are not known, so each append may have added an entry.
-			lengths := maps.Clone(ends.lengths)
+			lengths := ends.lengths(k.keys())
 			for _, in := range issued {
 				if in.F == history.Append {
 					lengths[in.Key]++
@@ -49,31 +50,60 @@ func logPhases(o Options) Phases {
 // logEnds wraps the main phase, and learns from its answers how far the final phase must read each log.
 type logEnds struct {
 	Generator
-	appends map[string]int64 // requests so far, by key
-	lengths map[string]int64 // no client was told of an entry at this offset or beyond
+	logs map[string]logEnd
+}
+
+type logEnd struct {
+	appends int64 // requests so far
+	open    int   // requests of any kind without an answer
+	told    int64 // no answer has shown an entry at this offset or beyond
 }
 
 func (e *logEnds) Next(v View) Next {
 	next := e.Generator.Next(v)
-	if next.Status == Ready && next.Input.F == history.Append {
-		e.appends[next.Input.Key]++
+	if next.Status != Ready {
+		return next
 	}
+
+	end := e.logs[next.Input.Key]
+	end.open++
+	if next.Input.F == history.Append {
+		end.appends++
+	}
+	e.logs[next.Input.Key] = end
 	return next
 }
 
 func (e *logEnds) Done(op history.Op) {
 	e.Generator.Done(op)
-	if op.Outcome != history.OK {
-		return
-	}
 
-	length := e.appends[op.In.Key] // the bound for an append that returns no offset
-	if op.In.F == history.Poll {
-		length = pageEnd(op)
-	} else if offset, err := strconv.ParseInt(string(op.Out.Value), 10, 64); err == nil {
-		length = offset + 1
+	end := e.logs[op.In.Key]
+	end.open--
+	switch offset, err := strconv.ParseInt(string(op.Out.Value), 10, 64); {
+	case op.Outcome != history.OK:
+	case op.In.F == history.Poll:
+		end.told = max(end.told, pageEnd(op))
+	case err == nil:
+		end.told = max(end.told, offset+1)
+	default: // the store returns no offsets
+		end.told = max(end.told, end.appends)
 	}
-	e.lengths[op.In.Key] = max(e.lengths[op.In.Key], length)
+	e.logs[op.In.Key] = end
+}
+
+// lengths returns how far to read each of the logs.
+func (e *logEnds) lengths(keys []string) map[string]int64 {
+	lengths := map[string]int64{}
+	for _, key := range keys {
+		end := e.logs[key]
+		lengths[key] = end.told
+
+		// The main phase does not hear of the answers that come after its end.
+		if end.open != 0 {
+			lengths[key] = max(end.told, end.appends)
+		}
+	}
+	return lengths
 }
 
 // untilLength polls on, page by page, until a page is empty or reaches the log's given length.
