@@ -27,12 +27,14 @@ const (
 	ClientFailed
 	// ClientSilent means that a client program did not answer in time. It may have hung, or waited for the store.
 	ClientSilent
+	// Compacted means that a node has discarded the changes that a watch asked for, and did not say which are left.
+	Compacted
 )
 
 // errorKindNames holds the values of the field "error_kind". They are stored, and must not change.
 var errorKindNames = []string{
 	OtherError: "other", DataGone: "gone", ReplyUnclear: "unclear", NotAsked: "not-asked", ErrorUnlisted: "unlisted",
-	NotLeader: "not-leader", ClientFailed: "client-failed", ClientSilent: "client-silent",
+	NotLeader: "not-leader", ClientFailed: "client-failed", ClientSilent: "client-silent", Compacted: "compacted",
 }
 
 // String returns the kind's name in a history file, such as "gone", or "" for the zero value.

@@ -215,6 +215,9 @@ var ErrGone = fmt.Errorf("%s: %w", history.Gone, ErrNoEffect)
 // ErrNotLeader wraps ErrNoEffect.
 var ErrNotLeader = fmt.Errorf("the node is not the leader: %w", ErrNoEffect)
 
+// ErrCompacted marks a watch that a node refused because it has discarded the wanted changes. It wraps ErrNoEffect.
+var ErrCompacted = fmt.Errorf("the revision is compacted: %w", ErrNoEffect)
+
 // A client returns these errors when the client, not the store, is to blame for an unsuccessful operation. Such an
 // operation is not taken as evidence that the store is down.
 //
@@ -244,6 +247,8 @@ func ErrorKindOf(err error) history.ErrorKind {
 		return history.DataGone
 	case errors.Is(err, ErrNotLeader):
 		return history.NotLeader
+	case errors.Is(err, ErrCompacted):
+		return history.Compacted
 	case errors.Is(err, ErrClientFailed):
 		return history.ClientFailed
 	case errors.Is(err, ErrMayServe):

@@ -101,6 +101,8 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 		current.page, progressed = nextPage(op, old.length), true
 	case isOK && current.form == pastRange && !hadEffect(op) && !s.avoidsPast: // the revision is compacted
 		s.avoidsPast = true
+	case s.watch != nil && op.EndedWith(history.Compacted) && s.watch.cursor.After+1 < s.revision:
+		s.watch.cursor.After = s.revision - 1
 	case s.isMetBy(op):
 		s.learn(op)
 		current.succeededAt = op.End
@@ -232,6 +234,9 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	canAwaitExpiry := b.clients.Object == history.OnLease && b.clients.OnVirtualTime
 	hasDoubled := s.failures >= firstRestartAt && s.failures&(s.failures-1) == 0
 
+	// Repeating such a request would only show that it works on an empty key.
+	mayHaveEmptiedKey := op.Outcome == history.Unknown && (op.In.F == history.Delete || op.In.F == history.Drain)
+
 	switch {
 	case mayBeHeld && b.canFreeLocks:
 		s.mustFree = true
@@ -239,7 +244,7 @@ func (s *script) fail(b *Baseline, op history.Op) {
 		s.at = len(s.steps)
 	case isLagging && (current.isWatch() || s.failures > firstRestartAt):
 		// It only needs time. A read gets one new start, because a late write may have brought the old value back.
-	case hasDoubled && s.gap == nil:
+	case (hasDoubled || mayHaveEmptiedKey) && s.gap == nil:
 		s.restart()
 	}
 }

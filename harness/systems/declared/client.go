@@ -414,6 +414,9 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		}
 		return history.Output{}, nil
 	case "compacted":
+		if in.F == history.Follow {
+			return history.Output{}, cluster.ErrCompacted
+		}
 		return history.Output{Value: changes.Compacted}, nil
 	case "ok", "refused":
 		if err := r.rejectApparentError(a); err != nil {

@@ -66,8 +66,8 @@ func (r *Rule) checkClassification(f Word, hasNextStep bool) error {
 			return r.Is.errorf("a refused cas returns the value that it found: add value, or write fail")
 		}
 	case "compacted":
-		if history.Func(f.text) != history.Range {
-			return r.Is.errorf("only the answer to a range can be compacted: write fail, if %s surely had no effect then", f)
+		if function := history.Func(f.text); function != history.Range && function != history.Follow {
+			return r.Is.errorf("only the answer to a range or a follow can be compacted: write fail, if %s surely had no effect then", f)
 		}
 	case "ok":
 		if history.Func(f.text).Tells() && r.Value.text == "" {

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"senkei/harness/systems/reference"
 	"senkei/history"
 	"senkei/node/api"
+	"senkei/node/replica"
 )
 
 // System is the reference node as a system under test. It starts each node from a senkei-node binary.
@@ -120,6 +122,9 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 	}
 	for {
 		result, err := c.do(ctx, step)
+		if refusal, ok := errors.AsType[*api.Error](err); ok && refusal.Code == replica.Compacted {
+			return history.Output{}, cluster.ErrCompacted
+		}
 		if err != nil {
 			return history.Output{}, step.Failure(err, api.Definite(err))
 		}

@@ -155,6 +155,7 @@ type scan struct {
 	clock
 
 	results   []*history.Op           // the successful operations that have something to check, by completion
+	compacted []*history.Op           // the operations that were told "compacted"
 	foreign   map[history.Change]bool // the events of watches whose keys no client uses
 	delivered bool                    // some watch has delivered any other event
 	malformed *history.Op             // an operation that could not be read
@@ -176,6 +177,9 @@ func newScan(l Log, keys iter.Seq2[string, []history.Op], guesses ...guess) *sca
 			}
 
 			s.addRequest(&op)
+			if discardedRevision(&op) > 0 {
+				s.compacted = append(s.compacted, &op)
+			}
 			saysMore := op.Out.Revision > 0 || op.In.F.SpansKeys() || s.isCheckedRead(&op)
 			if op.Outcome == history.OK && saysMore {
 				s.results = append(s.results, &op)

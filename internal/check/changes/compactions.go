@@ -14,7 +14,7 @@ func (s *scan) checkCompactions() {
 	if !s.KnowsCompactions || len(s.entries) == 0 {
 		return
 	}
-	for _, op := range s.results {
+	for _, op := range s.compacted {
 		revision := discardedRevision(op)
 		if revision < s.entries[0].Revision { // it may have been compacted before the run
 			continue
@@ -45,6 +45,8 @@ func discardedRevision(op *history.Op) uint64 {
 	switch {
 	case op.In.F == history.Follow && op.Out.Revision > 0:
 		return max(op.In.Value.Cursor().After+1, op.Out.Revision-1)
+	case op.In.F == history.Follow && op.EndedWith(history.Compacted):
+		return op.In.Value.Cursor().After + 1
 	case op.In.F == history.Range && op.Out.Value == Compacted:
 		q, _ := ParseQuery(op.In.Value)
 		return q.Revision

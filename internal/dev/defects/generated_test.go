@@ -149,6 +149,17 @@ func TestNarrowFlawsAndOddDesigns(t *testing.T) {
 	}
 }
 
+func TestSeedsWithRareCoincidences(t *testing.T) {
+	for seed, what := range map[uint64]string{
+		31052: "a delete fails after its effect, and works on the empty key",
+		31288: "an append that begins a new page is acknowledged after the main phase",
+	} {
+		store, got := runGenerated(t, Generate(seed))
+		conduct, _ := store.Conduct()
+		require.True(t, allows(conduct, got.Status), "%s: %s, and %s", what, conduct, got.Status)
+	}
+}
+
 func allows(c Conduct, verdict checker.Status) bool {
 	switch c {
 	case Broken, Wrong:

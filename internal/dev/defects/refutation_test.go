@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/harness"
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -83,4 +84,31 @@ func TestClientsReadTheirOwnWritesUnderAWeakPromise(t *testing.T) {
 		require.Equal(t, checker.Invalid, run(promised).Checks.Status, promised)
 	}
 	require.Contains(t, run(consistency.Linearizable).Consistency.Summary(), "unbroken but untested: sequential")
+}
+
+func TestAWatchMovesAheadOnlyIfItsRevisionIsCompacted(t *testing.T) {
+	const crash = RunTime - 500*time.Millisecond
+	for _, c := range []struct {
+		refusal error
+		promise harness.Test
+		want    checker.Status
+	}{
+		{cluster.ErrCompacted, harness.Test{}, checker.Valid},
+		{cluster.ErrCompacted, harness.Test{CompactsOnRequest: true}, checker.Invalid},
+		{errUnreachable, harness.Test{}, checker.Unknown},
+	} {
+		s, oldest := NewStore(None), uint64(0)
+		store := newCluster(s)
+		store.onKill = func() { oldest = s.revision }
+		store.serve = func(r Request) (history.Output, error) {
+			if r.F == history.Follow && r.Value.Cursor().After < oldest {
+				return history.Output{}, c.refusal
+			}
+			return s.Do(r)
+		}
+
+		c.promise.Rate = 100
+		got := store.run(t, c.promise, workloads.LastingWatch(), kill(crash, "n2")).Checks
+		require.Equal(t, c.want, got.Status, got.Reason)
+	}
 }
