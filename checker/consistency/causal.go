@@ -36,6 +36,9 @@ func (o *causalOrder) checkCausal(ctx context.Context) Verdict {
 		if w, ok := o.findOverwriter(i); ok {
 			reason := fmt.Sprintf("%s %s after it had learned that %s %s, which is newer",
 				o.processName(i), o.describeRead(i), o.processName(w), o.describeWrite(w))
+			if o.accesses[w].session == a.session {
+				reason = fmt.Sprintf("%s %s and then %s, which is older", o.processName(i), o.describeWrite(w), o.describeRead(i))
+			}
 			return o.invalidVerdict(Causal, reason, a.source, w, i)
 		}
 	}

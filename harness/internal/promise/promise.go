@@ -205,6 +205,7 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		v.Reason = "a crash may have rolled back a change that was never acknowledged: " + judged.Reason
 	case judged.Untested:
 		v.Reason = fmt.Sprintf("the store promises %s consistency, which this run did not test. %s", model, judged.Reason)
+		v.Reason, v.Kind, v.Remedy = textfmt.Capitalize(v.Reason), checker.ThinEvidence, checker.MoreOverlap
 	case judged.Status == checker.Valid:
 		v.Status, v.Summary = checker.Valid, fmt.Sprintf("the store kept its promise of %s consistency", model)
 	case judged.Status == checker.Invalid:
