@@ -42,6 +42,7 @@ type Baseline struct {
 	keys     map[string]*keyRecord    // by the key of an operation, or of a part of a transaction
 	order    []string                 // the keys, oldest first
 	groups   []string                 // the prefixes of the acknowledged batches' keys, oldest first
+	repeats  map[string]history.Op    // see [Baseline.addRepeat]
 	watches  map[uint64]*watch        // by history.Cursor.Watch
 
 	reads, updates           *sharing
@@ -55,6 +56,8 @@ type Baseline struct {
 	readsEmptyKeys bool
 	// hasDeleteRevisions is set once a delete has returned a revision. One that returns none has then found no key.
 	hasDeleteRevisions bool
+	// hasPastRows is set once the sample of a past range has returned rows. An empty range would hide their loss.
+	hasPastRows bool
 	// lastServed is when the latest successful operation on a key began.
 	lastServed time.Duration
 	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
@@ -112,7 +115,7 @@ func NewBaseline(c Clients) *Baseline {
 	return &Baseline{
 		clients: c, nameClient: history.NameClients(c.Count, len(c.Nodes)),
 		samples: map[form][]history.Input{}, isServed: map[attempt]bool{},
-		keys: map[string]*keyRecord{}, watches: map[uint64]*watch{},
+		keys: map[string]*keyRecord{}, watches: map[uint64]*watch{}, repeats: map[string]history.Op{},
 		reads: newSharing(), updates: newSharing(), reliability: reliability{hasJustFailed: map[attempt]bool{}},
 	}
 }
@@ -121,6 +124,7 @@ func NewBaseline(c Clients) *Baseline {
 func (b *Baseline) Add(op history.Op) {
 	b.nameClient(&op)
 	b.operations++
+	b.addRepeat(op)
 	b.isDataGone = b.isDataGone || op.IsGone()
 
 	f := formOf(op.In)
@@ -162,6 +166,8 @@ func (b *Baseline) addSuccess(f form, op history.Op) {
 		b.hasDeleteRevisions = true
 	case op.In.F == history.Delete && b.hasDeleteRevisions:
 		b.addSample(emptyDelete, op.In)
+	case f == pastRange && !b.hasPastRows && op.Out.Value.IsList() && op.Out.Value != history.List():
+		b.samples[f], b.hasPastRows = nil, true
 	case f == wideTxn, f == wideRead: // the probe also sends their steps on a single key
 		b.addSample(form{function: f.function}, op.In)
 	}

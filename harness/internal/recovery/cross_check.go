@@ -2,10 +2,12 @@ package recovery
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file turns the steps that a probe gives up on into gaps, and decides which of them accuse the store.
@@ -64,6 +66,11 @@ func (s *script) describeFailure(b *Baseline, until time.Duration) *Gap {
 	isLock := failed.function == history.Acquire || failed.function == history.Release
 	gap.Unclear = gap.Unclear || isLock && s.oldKey != "" || what == StaleNode && s.refusals > 0
 	gap.MayBeFull = s.lastFailure.Outcome == history.Failed && failed.stores() && (s.oldKey != "" || failed.form == wideTxn)
+
+	// A balance, or the retention of a log, may forbid just these arguments.
+	if op := s.lastFailure; failed.repeat != nil {
+		gap.Unclear, gap.Cause = true, fmt.Sprintf("%s's %s%s ended with: %s", op.Who(), op.In, op.On(), textfmt.Shorten(op.Err, 200))
+	}
 	return &gap
 }
 
@@ -102,6 +109,11 @@ func (p *Probe) addCrossCheck(s *script, op history.Op, isMet bool) {
 		return
 	case !isMet:
 		s.gap.Conclusive, s.gap.Nodes = true, nil
+		if s.tryOnOldKey(p.baseline, op) {
+			return
+		}
+	case s.gap.Conclusive: // only an old key has taken it
+		s.gap.Conclusive, s.gap.MayBeFull = false, true
 	case len(s.gap.Nodes) > 0 && s.gap.Nodes[0] != op.Node: // another node has served it
 	case op.In.F == history.Follow || formOf(op.In) == pastRange:
 		s.gap.MayBeCompacted = true
@@ -109,6 +121,24 @@ func (p *Probe) addCrossCheck(s *script, op history.Op, isMet bool) {
 		s.gap.MayBeChance = true
 	}
 	s.at = len(s.steps)
+}
+
+// tryOnOldKey moves a cross-check to one of the workload's keys, if all nodes have refused op on a new one. The store may
+// limit the number of its keys. It reports whether it has done so.
+func (s *script) tryOnOldKey(b *Baseline, op history.Op) bool {
+	written := slices.IndexFunc(b.order, func(key string) bool { return b.keys[key].updates > 0 })
+	isRefusedUpdate := op.Outcome == history.Failed && formOf(op.In).stores() && !isRoutineRefusal(op)
+	if !isRefusedUpdate || s.oldKey != "" || written < 0 || len(b.stepsOf(op.In.F)) == 0 {
+		return false
+	}
+
+	s.steps = b.stepsOf(op.In.F)
+	if op.In.F == history.CAS {
+		s.steps = b.stepsOf(history.Read, history.CAS)
+	}
+	s.oldKey, s.furthest, s.crossChecks = b.order[written], len(s.steps)-1, 0
+	s.restart()
+	return true
 }
 
 // CrossChecksMax returns how often [Probe.CrossCheck] tries a step: at least twice through each node.

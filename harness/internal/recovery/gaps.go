@@ -144,6 +144,8 @@ func doubtAbout(g Gap) string {
 		return "A new revision was served. If the store has discarded the old one, describe its answer as compacted"
 	case g.Conclusive && g.MayBeFull:
 		return "If the store limits what one key can hold, lower --ops-per-key"
+	case !g.Conclusive && g.MayBeFull && len(g.Keys) == 0 && len(g.Nodes) == 0:
+		return "An old key took it. If the store limits the number of keys, raise --ops-per-key"
 	case g.Conclusive:
 		return ""
 	case g.Kind == Silent:

@@ -22,12 +22,13 @@ const fullKeysMin, opsPerFullKey = 10, 100
 // groupsMax bounds the groups of batches' keys that a probe reads.
 const groupsMax = 100
 
-// Probe is a generator that demands again what a [Baseline] has seen the store do. It has four stages:
+// Probe is a generator that demands again what a [Baseline] has seen the store do. It has five stages:
 //
 //  1. If the history leaves it open, surveys find out whether all nodes serve, or only the leader.
 //  2. On new keys, each plain form of request has an effect through each node that owes it.
 //  3. Each lasting watch delivers a new change, and the workload's keys are read and updated.
 //  4. The variants, batches and range reads have an effect through each node that owes them.
+//  5. The requests for single parts of the data work again; see repeats.go.
 //
 // A stage begins only once the one before is complete, so that one failure is not reported for every key.
 //
@@ -67,7 +68,7 @@ func (b *Baseline) NewProbe(now time.Duration) *Probe {
 		// The run proves nothing. One more update tells whether the faults or the requests are to blame.
 		p.begin(&script{steps: []step{{form: form{function: b.failedUpdate.F}}}})
 	default:
-		p.stages = []func(time.Duration){p.beginSurveys, p.beginNewKeys, p.beginOldKeys, p.beginVariants}
+		p.stages = []func(time.Duration){p.beginSurveys, p.beginNewKeys, p.beginOldKeys, p.beginVariants, p.beginRepeats}
 	}
 	return p
 }

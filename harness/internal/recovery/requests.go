@@ -14,6 +14,14 @@ import (
 // values. A request on a single key gets the script's key.
 func (s *script) request(b *Baseline) history.Input {
 	current := s.steps[s.at]
+	if current.repeat != nil {
+		in := *current.repeat
+		if in.F == history.Batch {
+			in.Value = b.newBatch(in)
+		}
+		return in
+	}
+
 	in := b.failedUpdate
 	if samples := b.samples[current.form]; len(samples) > 0 {
 		in = samples[s.refusals%len(samples)]
@@ -97,7 +105,8 @@ func (b *Baseline) newBatch(sample history.Input) history.Value {
 
 // groupOf returns the prefix that the keys of a batch share.
 func groupOf(batch history.Input) string {
-	return strings.TrimRight(changes.ParseBatch(batch.Value)[0].Key, "0123456789")
+	first := cmp.Or(changes.ParseBatch(batch.Value)...)
+	return strings.TrimRight(first.Key, "0123456789")
 }
 
 // newValue returns a value like sample that the run has not used. Amounts need not be unique, and stay as they are.

@@ -56,7 +56,7 @@ type keyState struct {
 	revision  uint64          // of the latest change
 	offset    history.Value   // of the entry that the script has appended to a log, if the store returned it
 	updatedAt time.Duration   // when the latest update ended, or 0
-	oldValues []history.Value // the results of the reads before the first update
+	oldValues []history.Value // the results of the reads before the first update, and the values swapped out since
 	mustFree  bool            // the lock may be held, so that a forced release precedes the step
 }
 
@@ -123,7 +123,7 @@ func (s *script) complete(b *Baseline, op history.Op) (progressed bool) {
 func (s *script) isMetBy(op history.Op) bool {
 	switch d := s.steps[s.at].demand; {
 	case op.Outcome != history.OK:
-		return d == anyResult
+		return d == anyResult || s.steps[s.at].repeat != nil && isRoutineRefusal(op)
 	case d == effect:
 		return hadEffect(op)
 	case d == noValue:
@@ -151,6 +151,9 @@ func (s *script) learn(op history.Op) {
 	switch op.In.F {
 	case history.Write, history.CAS:
 		s.value, s.revision = op.In.Value, op.Out.Revision
+		if op.In.F == history.CAS {
+			s.oldValues = append(s.oldValues, op.In.Expect)
+		}
 	case history.Read:
 		s.value = op.Out.Value
 	case history.Acquire:
@@ -254,7 +257,7 @@ func (s *script) noteFailure(b *Baseline, op history.Op) {
 	s.due = op.End + min(pauseMin<<min(s.failures, 10), pauseMax)
 	s.failures++
 	s.hasLostAnswer = s.hasLostAnswer || op.Outcome == history.Unknown
-	if op.In.F == history.Transfer && op.Outcome == history.Failed {
+	if op.In.F == history.Transfer {
 		s.refusals++
 	}
 

@@ -17,6 +17,8 @@ type step struct {
 	node history.NodeID
 	// prefix is that of a range read. If it is empty, the script's key is the prefix.
 	prefix string
+	// repeat, if not nil, is the request to send in place of the form's sample.
+	repeat *history.Input
 
 	page        int64         // the offset up to which a poll has read an old log
 	succeededAt time.Duration // when the step was last met, or 0

@@ -3,6 +3,7 @@ package defects
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -110,5 +111,64 @@ func TestAWatchMovesAheadOnlyIfItsRevisionIsCompacted(t *testing.T) {
 		c.promise.Rate = 100
 		got := store.run(t, c.promise, workloads.LastingWatch(), kill(crash, "n2")).Checks
 		require.Equal(t, c.want, got.Status, got.Reason)
+	}
+}
+
+func TestTheProbeRepeatsTheWorkloadsOwnArguments(t *testing.T) {
+	const crash = RunTime - time.Second
+	failing := func(f history.Func, matches func(Request) bool, err error) func(*Store, Request) (history.Output, error) {
+		return func(s *Store, r Request) (history.Output, error) {
+			if r.F == f && r.At > crash && matches(r) {
+				return history.Output{}, err
+			}
+			return s.Do(r)
+		}
+	}
+	has := func(text string) func(Request) bool {
+		return func(r Request) bool { return strings.Contains(string(r.Value), text) }
+	}
+
+	for name, c := range map[string]struct {
+		workload workloads.Workload
+		serve    func(*Store, Request) (history.Output, error)
+		reason   string
+	}{
+		"an old log cannot seek": {workloads.Log(), func(s *Store, r Request) (history.Output, error) {
+			isOld := func(r Request) bool {
+				return r.Key == "k1" && r.Value != "0" && len(tail(s.changes["k1"], r.Value)) > 1
+			}
+			return failing(history.Poll, isOld, errStopped)(s, r)
+		}, "from a certain offset"},
+		"one account is dead": {workloads.Bank(), failing(history.Transfer, has(`"to":3`), errStopped), "between certain accounts"},
+		"one group is dead":   {workloads.LastingWatch(), failing(history.Batch, has("kb3_"), errStopped), "batch"},
+		"keys have a quota": {workloads.Set(), func(s *Store, r Request) (history.Output, error) {
+			isNew := func(r Request) bool { return r.At > RunTime && s.changes[r.Key] == nil }
+			return failing(history.Add, isNew, cluster.ErrNoEffect)(s, r)
+		}, "limits the number of keys"},
+		"swaps are dropped": {workloads.Register(), func(s *Store, r Request) (history.Output, error) {
+			if r.F == history.CAS && r.At > RunTime && s.replay(r, true).value == r.Expect {
+				return history.Output{Swapped: true}, nil
+			}
+			return s.Do(r)
+		}, "a new update"},
+		"the past is empty": {workloads.LastingWatch(), func(s *Store, r Request) (history.Output, error) {
+			if r.F == history.Range && r.At > RunTime && !has(",0]")(r) {
+				return history.Output{Value: history.List()}, nil
+			}
+			return s.Do(r)
+		}, "did not find"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := NewStore(None)
+			store := newCluster(s)
+			store.serve = func(r Request) (history.Output, error) { return c.serve(s, r) }
+
+			test := harness.Test{Rate: 250, OpsPerKey: 50, With: c.workload.Extras, StaleReads: true}
+			got := store.run(t, test, c.workload, kill(crash, "n2")).Checks
+			require.NotEqual(t, checker.Valid, got.Status)
+			require.Contains(t, got.Reason, c.reason)
+			t.Log(got.Status, got.Reason)
+		})
 	}
 }
