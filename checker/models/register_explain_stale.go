@@ -1,0 +1,266 @@
+package models
+
+import (
+	"fmt"
+	"slices"
+
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+)
+
+// This file holds the patterns of [Register.Explain] in which a register goes back to an older value or revision. A
+// witness is an operation that shows a read to be stale. It stored or observed some other value before the read began.
+
+// explainOldRevision describes two operations whose revisions went backwards: the first ended before the second
+// began, yet the second got the lower revision.
+func (e explanation) explainOldRevision() []string {
+	for _, late := range e.essential {
+		for _, early := range e.essential {
+			newer, known := valueAfter(early)
+			older, knownToo := valueAfter(late)
+			// Deleting an absent key may return any revision, so a delete's revision is weak evidence. Skip a pair
+			// that includes a delete, unless the violation consists of that pair alone.
+			hasDelete := early.In.F == history.Delete || late.In.F == history.Delete
+			if hasDelete && len(e.essential) > 2 {
+				continue
+			}
+			wentBack := late.Out.Revision != 0 && early.Out.Revision > late.Out.Revision && precedes(early, late)
+			if !known || !knownToo || !wentBack {
+				continue
+			}
+			lapse, at := textfmt.RelativeTime(late.Start-early.End, "before"), fmt.Sprintf(" at revision %d",
+				early.Out.Revision)
+			if _, stored := storedValue(late); stored {
+				return asSentences(fmt.Sprintf("%s got revision %d, but %s %s the %s began",
+					late.Request(), late.Out.Revision, e.describeWitness(early, newer, at), lapse, late.In.F.Noun()),
+					"each change of a key has to get a greater revision than all before")
+			}
+			// If the timing alone shows that the older value had been overwritten, describe an ordinary stale read.
+			// That is easier to follow than an argument about revisions.
+			if e.replacedInRealTime(older, early) {
+				return e.describeOverwrite(late, older, early, nil)
+			}
+			return asSentences(fmt.Sprintf("%s, of revision %d, which had been overwritten: %s %s the %s began",
+				describeObservation(late, older), late.Out.Revision, e.describeWitness(early, newer, at), lapse,
+				late.In.F.Noun()))
+		}
+	}
+	return nil
+}
+
+// replacedInRealTime reports whether the timing of the operations alone proves that the value "old" was overwritten
+// by the value that newerOp wrote or read. Here it proves that 2 overwrote 1:
+//
+//	write 1   |--|          the only write of the old value
+//	write 2         |--|    every write of 2 begins after that
+//	read = 2          |--|  newerOp
+func (e explanation) replacedInRealTime(old history.Value, newerOp history.Op) bool {
+	newer, _ := valueAfter(newerOp)
+	if newer == old || !e.hasSingleOrigin(old) {
+		return false
+	}
+	return old == history.Absent || slices.ContainsFunc(e.ops, func(op history.Op) bool {
+		v, known := valueAfter(op)
+		return known && v == old && e.wasStoredAfter(newerOp, op)
+	})
+}
+
+// explainStaleRead describes an operation that observed a value which had already been overwritten. The
+// pattern is:
+//
+//	read = 1   |--|               optional: shows that 1 is older than 2
+//	write 2          |--|         the witness: writes or reads another value
+//	read = 1               |--|   the stale operation
+func (e explanation) explainStaleRead() []string {
+	for _, late := range slices.Backward(e.essential) {
+		found, ok := observedValue(late)
+		if !ok {
+			continue
+		}
+		var witness *history.Op
+		var before []history.Op
+		for i, op := range e.essential {
+			v, known := valueAfter(op)
+			switch {
+			case op.ID == late.ID:
+			case known && v == found:
+				before = append(before, op)
+			case known && precedes(op, late) && witness == nil:
+				witness = &e.essential[i]
+			default:
+				witness, before = nil, e.essential // the proof does not fit this pattern
+			}
+		}
+		switch {
+		case witness == nil || len(before) > 1:
+		case len(before) == 1 && !e.wasStoredAfter(*witness, before[0]):
+		case len(before) == 0 && !e.isCertainlyNewer(*witness, found):
+			return e.explainDisagreement(*witness, late, found)
+		case len(before) == 0 && e.mayShowLateSwap(late, *witness):
+			return e.describeLateSwap(late, *witness)
+		default:
+			return e.describeOverwrite(late, found, *witness, before)
+		}
+	}
+	return nil
+}
+
+// mayShowLateSwap reports whether observer found the value of a compare-and-set that may have run after write. The
+// compare-and-set may then be at fault, and not the observer:
+//
+//	write 2      |--|
+//	cas 1 → 3     |----|
+//	read = 3          |--|
+func (e explanation) mayShowLateSwap(observer, write history.Op) bool {
+	swap := e.originOf(observer)
+	if !observer.Looked() || swap.In.F != history.CAS || !write.Changed() || write.In.Expect == swap.In.Value {
+		return false
+	}
+	return swap.Invoke > write.Invoke || isAcked(swap) && !precedes(swap, write)
+}
+
+// describeLateSwap describes the pattern of [explanation.mayShowLateSwap].
+func (e explanation) describeLateSwap(observer, write history.Op) []string {
+	swap := e.originOf(observer)
+	return asSentences(
+		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
+			describeObservation(observer, observer.Out.Value), write.Request(), swap.Request()),
+		fmt.Sprintf("either %s was stored when the register did not hold %s, or %s's result is out of date",
+			swap.In.Value, swap.In.Expect, observer.Who()),
+	)
+}
+
+// wasStoredAfter reports whether the first operation's value is certainly newer than the second operation's.
+// For example, 2 is newer than 1 in both of these cases:
+//
+//   - Every write of 2 began after a read of 1 had ended.
+//   - A compare-and-set changed 1 to 2, and 1 was written only once.
+func (e explanation) wasStoredAfter(witness, other history.Op) bool {
+	v, _ := valueAfter(witness)
+	if was, _ := valueAfter(other); witness.Out.Swapped && witness.In.Expect == was && e.hasSingleOrigin(was) {
+		return true
+	}
+	for _, op := range e.ops {
+		if stored, ok := storedValue(op); ok && stored == v && !precedes(other, op) {
+			return false
+		}
+	}
+	return v != history.Absent
+}
+
+// isCertainlyNewer reports whether the value that newerOp wrote or read is certainly newer than the value
+// "old". Only then may an explanation say that "old" had been overwritten. It assumes that some operation
+// observed "old" after newerOp had ended.
+func (e explanation) isCertainlyNewer(newerOp history.Op, old history.Value) bool {
+	// There are two easy cases. If newerOp is a write, its value replaced whatever was there, so it counts as
+	// newer. If "old" is Absent, the register's initial state, then every value is newer.
+	if _, stored := storedValue(newerOp); stored || old == history.Absent {
+		return true
+	}
+	// newerOp is a read. The value that it returned is certainly newer than "old" only if that value was written
+	// after every write of "old", so check each of those writes.
+	for _, op := range e.ops {
+		if v, ok := storedValue(op); ok && v == old && !e.wasStoredAfter(newerOp, op) {
+			return false
+		}
+	}
+	return true
+}
+
+// explainDisagreement describes two reads that differ although nothing was written in between. For example,
+// writes of 1 and 2 both end, then one read returns 1, and the next read returns 2. One of the reads is
+// stale, and the history does not show which.
+func (e explanation) explainDisagreement(early, late history.Op, found history.Value) []string {
+	first, _ := valueAfter(early)
+	return asSentences(
+		fmt.Sprintf("%s, but %s, %s; neither was stored in between",
+			describeObservation(late, found), describeResult(early, first),
+			textfmt.RelativeTime(late.Start-early.End, "before")),
+		fmt.Sprintf("both had to find the same value, so either %s or %s was out of date; the history does not show which",
+			first, found),
+	)
+}
+
+// describeWitness returns a clause that says how op stored or observed v. To mention a revision, pass a
+// phrase such as " at revision 7" as the last argument. Otherwise pass "".
+func (e explanation) describeWitness(op history.Op, v history.Value, at string) string {
+	switch _, stored := storedValue(op); {
+	case stored && at == "":
+		return op.Request() + " was acknowledged"
+	case stored:
+		return op.Request() + " was acknowledged" + at + ","
+	case op.In.F == history.Read:
+		return fmt.Sprintf("%s had returned %s already%s,", op.Request(), v, at)
+	default:
+		return fmt.Sprintf("%s had been refused because it found %s%s,", op.Request(), v, at)
+	}
+}
+
+// describeOverwrite returns the sentences that explain a stale read: staleOp observed oldValue, although newerOp
+// had already written or read a newer value.
+//
+// ageEvidence is optional. It may hold one operation, which shows that oldValue is indeed the older of the two
+// values.
+func (e explanation) describeOverwrite(
+	staleOp history.Op, oldValue history.Value, newerOp history.Op, ageEvidence []history.Op,
+) []string {
+	newer, _ := valueAfter(newerOp)
+	was := ", which had been overwritten: "
+	if oldValue == history.Absent {
+		was = " although a value had been stored: "
+	}
+	verb := "return"
+	if staleOp.In.F == history.CAS {
+		verb = "find"
+	}
+	because := "a"
+	if len(ageEvidence) > 0 {
+		because = fmt.Sprintf("%s, which was stored once, had been there before: %s; so a",
+			oldValue, e.describePresence(ageEvidence[0], oldValue))
+	}
+	return asSentences(
+		fmt.Sprintf("%s%s%s %s the %s began",
+			describeObservation(staleOp, oldValue), was, e.describeWitness(newerOp, newer, ""),
+			textfmt.RelativeTime(staleOp.Start-newerOp.End, "before"), staleOp.In.F.Noun()),
+		fmt.Sprintf("%s linearizable %s had to %s %s or something newer", because, staleOp.In.F.Noun(), verb, newer),
+	)
+}
+
+// describePresence returns a clause that cites op as evidence that the register held v. The clause is op's
+// request, followed by "had been acknowledged", "had returned it" or "had found it".
+func (e explanation) describePresence(op history.Op, v history.Value) string {
+	switch _, stored := storedValue(op); {
+	case stored:
+		return op.Request() + " had been acknowledged"
+	case op.In.F == history.Read:
+		return fmt.Sprintf("%s had returned it", op.Request())
+	default:
+		return fmt.Sprintf("%s had found it", op.Request())
+	}
+}
+
+// explainReappearance describes a value that was stored only once, yet came back after it had been replaced. For
+// example, three successive reads return 1, 2 and 1. The history does not show which of them was stale, so the
+// explanation names all three.
+func (e explanation) explainReappearance() []string {
+	if len(e.essential) != 3 || !precedes(e.essential[0], e.essential[1]) || !precedes(e.essential[1], e.essential[2]) {
+		return nil
+	}
+	var found [3]history.Value
+	var who [3]string
+	for i, op := range e.essential {
+		v, ok := valueAfter(op)
+		if !ok {
+			return nil
+		}
+		found[i], who[i] = v, op.Request()
+	}
+	if found[0] != found[2] || found[0] == found[1] || !e.hasSingleOrigin(found[0]) {
+		return nil
+	}
+	return asSentences(
+		fmt.Sprintf("%s was there, then %s, and then %s again, as %s show one after the other",
+			found[0], found[1], found[2], textfmt.Enumerate(who[:])),
+		fmt.Sprintf("%s was stored only once, so it cannot come back after %s has replaced it", found[0], found[1]),
+	)
+}
