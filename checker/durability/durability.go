@@ -155,7 +155,7 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 // describeGone returns sentences about a key that disappeared in g. The first names the operations of g, and no others.
 // answer is the reply that came after the faults were healed.
 func (g gap) describeGone(faults []history.Span, answer history.Op) []string {
-	healed := "with " + describeHealing(faults)
+	healed := describeHealing(faults)
 	headline := g.missed.Subject() + " was told that what was stored is gone"
 	if g.missed.ID == answer.ID {
 		headline += ", " + healed
@@ -190,13 +190,16 @@ func lastHeal(faults []history.Span) int {
 	return healed
 }
 
-// describeHealing returns a phrase that says how far the cluster recovered. It is "all faults healed", or "a
-// majority healed" if some nodes were cut off permanently.
+// describeHealing returns a phrase that says how far the cluster recovered. Only a majority did if some nodes
+// were cut off permanently.
 func describeHealing(faults []history.Span) string {
-	if slices.ContainsFunc(faults, func(s history.Span) bool { return s.Kind == history.CutOffForGood }) {
-		return "a majority healed"
+	if len(faults) == 0 {
+		return "in the end"
 	}
-	return "all faults healed"
+	if slices.ContainsFunc(faults, func(s history.Span) bool { return s.Kind == history.CutOffForGood }) {
+		return "with a majority healed"
+	}
+	return "with all faults healed"
 }
 
 // lastAcknowledgedWrite returns the last acknowledged write that completed before the position "before", or nil.

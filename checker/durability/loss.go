@@ -343,8 +343,7 @@ func (l *lossFinder) describeLost(g gap) []string {
 	case len(l.unasked) > 0:
 		became = "missing at the end"
 	}
-	readName := func(read history.Op) string { return read.Who() + "'s " + read.In.F.Noun() + read.On() }
-	healed := "with " + describeHealing(l.history.Faults)
+	healed := describeHealing(l.history.Faults)
 
 	headline := fmt.Sprintf("%s: %s's %s%s was acknowledged, and ", became, g.write.Who(), g.write.In, g.write.On())
 	switch {
@@ -397,7 +396,9 @@ func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
 	if l.isSum() {
 		return []string{"A sum does not show its parts, so the missing changes may be others."}
 	}
-	if len(lost) == 1 {
+
+	// A register holds one value, so its earlier writes would be gone without any loss.
+	if len(lost) == 1 || replacesValue(lost[0]) {
 		return nil
 	}
 
@@ -424,6 +425,14 @@ func (l *lossFinder) describeConflict(core *checker.Core) []string {
 	}
 	g := gap{write: first, seen: first, missed: core.Culprit}
 	return append(sentences, g.describeCauses(l.history, l.Nodes, core.Culprit)...)
+}
+
+// readName returns a phrase such as "client 2's read on n1". That of a poll includes its offset.
+func readName(read history.Op) string {
+	if read.In.F == history.Poll {
+		return read.Request()
+	}
+	return read.Who() + "'s " + read.In.F.Noun() + read.On()
 }
 
 // describeResult returns a phrase for the value that a read returned, such as "it found 3".

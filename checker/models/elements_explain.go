@@ -207,6 +207,9 @@ func explainDuplicate(ops, essential []history.Op, put string) []string {
 			}
 		}
 		claim := fmt.Sprintf("%s's %s%s returned %s", clientName(last), last.In.F.Noun(), last.On(), v)
+		if last.In.F == history.Poll {
+			claim = fmt.Sprintf("%s returned %s", last.Request(), v)
+		}
 		switch {
 		case returned <= added:
 		case last.In.F.Looks() && len(essential) > 1:

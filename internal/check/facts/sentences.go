@@ -180,18 +180,24 @@ func (f *Facts) describeResent() string {
 	return ""
 }
 
-// describeEarlierViolation warns if the history was invalid before some of the listed faults began.
+// describeEarlierViolation warns if the history was invalid before some of the listed faults began, or before the
+// loss that the verdict shows.
 func (f *Facts) describeEarlierViolation(v checker.Verdict) string {
-	if f.Window == nil || len(f.Faults) == 0 {
+	if f.Window == nil {
 		return ""
 	}
 	first := firstViolation(v, f.Window.To)
 	later := slices.IndexFunc(f.Faults, func(fault Fault) bool { return fault.Span.Start > first })
-	if later < 0 {
+
+	switch core := checker.CoreOf(v.Evidence); {
+	case later >= 0:
+		return fmt.Sprintf("The run had a violation by %s already, before the faults from %s on.",
+			Seconds(first), Seconds(f.Faults[later].Span.Start))
+	case core != nil && core.Loss != nil && first < f.Window.From:
+		return fmt.Sprintf("The run had a violation by %s already, before this write went missing.", Seconds(first))
+	default:
 		return ""
 	}
-	return fmt.Sprintf("The run had a violation by %s already, before the faults from %s on.",
-		Seconds(first), Seconds(f.Faults[later].Span.Start))
 }
 
 // firstViolation returns the earliest time at which a proof in v was complete, or limit if that is earlier.

@@ -26,7 +26,7 @@ const valuePattern = `(nothing|-?\d+\b|"[^"…]*"|\[[^\[\]…]*\])`
 
 var mentionPattern = regexp.MustCompile(`(?i)((?:client|process|final reader) \w+)'s (?:final |last )?` +
 	`(compare-and-set|request for a name|range read|[a-z]+)` +
-	`((?: (?:of|to|from|in|after revision|offset|with token|naming) (?:key )?(?:nothing|[a-z]*-?\d+\b|"[^"]*"))*)` +
+	`((?: (?:of|to|from|from offset|in|after revision|offset|with token|naming) (?:key )?(?:nothing|[a-z]*-?\d+\b|"[^"]*"))*)` +
 	`(?: on (n\d+))?(?: at ([\d.]+ s))?(?:, [\d.]+ \S+ later,|, later,)?` +
 	`(?: (?:was|had been) (acknowledged|never acknowledged)| (failed|showed it)|` +
 	`(?: had)? (returned|found|replaced|(?:was|been) refused because it found|(?:still )?does not show it: it found) ` +
