@@ -11,6 +11,7 @@ import (
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/check/facts"
+	"senkei/nemesis"
 )
 
 func TestASlowStartOrEndDoesNotHideThatTheClientsStoppedEarly(t *testing.T) {
@@ -58,4 +59,14 @@ func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {
 		require.Equal(t, 12*s-excerptLead, from, name)
 		require.Less(t, to, 20*s, name)
 	}
+}
+
+func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {
+	const ms = time.Millisecond
+	applied := nemesis.Schedule{{At: 100 * ms, For: 100 * ms, Fault: killFragile}}
+	polls := []expect.Observation{{Asked: 300 * ms, Silent: true}, {Asked: 300 * ms}, {Asked: 400 * ms, Told: 410 * ms}}
+	polls[0].Node, polls[1].Node, polls[2].Node = "n1", "n2", "n1"
+
+	require.Equal(t, []expect.Downtime{{Node: "n1", From: 200 * ms, To: 410 * ms}}, Test{}.briefStartups(applied, polls))
+	require.Empty(t, Test{}.briefStartups(applied, polls[:2]), "a node that stays silent excuses no outage")
 }

@@ -230,7 +230,7 @@ func availability(kinds nemesis.Table) RunProperty {
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.owesNoKindOfFault(),
 			Applied: applied, Within: r.Test.recoveryTime(),
 			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
-		}.WithPeriods(r.Test.downtimes())))
+		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}
 }
 

@@ -2,12 +2,14 @@ package harness
 
 import (
 	"iter"
+	"sort"
 	"time"
 
 	"senkei/harness/expect"
 	"senkei/harness/internal/promise"
 	"senkei/history"
 	"senkei/internal/check/violation"
+	"senkei/nemesis"
 )
 
 // This file finds out when crashed nodes were back. The history records only when their restart began.
@@ -61,4 +63,40 @@ func (t Test) restartTimes(
 		}
 	}
 	return times
+}
+
+// briefStartups returns the times from the restart of a crashed node until it answered a poll, if it missed one first.
+// It covers the startups that may be too brief for the [nodeInspector], which records the others.
+func (t Test) briefStartups(applied nemesis.Schedule, polls []expect.Observation) (all []expect.Downtime) {
+	since := func(at time.Duration) int {
+		return sort.Search(len(polls), func(i int) bool { return polls[i].Asked >= at })
+	}
+
+	for _, step := range applied {
+		if !promise.IsCrash(step.Fault.Kind(), t.Defined) {
+			continue
+		}
+		restart := step.At + step.For
+		for _, n := range step.Fault.Damage().Nodes {
+			if back, ok := endOfSilence(polls[since(restart):since(restart+2*inspectInterval)], n); ok {
+				all = append(all, expect.Downtime{Node: n, From: restart, To: back})
+			}
+		}
+	}
+	return all
+}
+
+// endOfSilence returns when node n first answered one of the polls. ok is false if it answered its first, or none.
+func endOfSilence(polls []expect.Observation, n history.NodeID) (_ time.Duration, ok bool) {
+	wasSilent := false
+	for _, o := range polls {
+		if o.Node != n {
+			continue
+		}
+		if !o.Silent {
+			return o.Told, wasSilent
+		}
+		wasSilent = true
+	}
+	return 0, false
 }
