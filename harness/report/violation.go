@@ -32,7 +32,8 @@ type violationView struct {
 	Table                 []coreRow
 	Omitted               string // notes for the reader on the operations that are not drawn
 	Timed                 bool
-	Badges                bool // some bar has a number or a cross
+	Numbers, Crosses      bool // some bar has such a badge
+	SplitClients          bool // some client has several rows
 	Begun                 bool // some fault band has a pale left end: its injection took time
 	Restarting            bool // some fault band has a pale right end: its nodes took time to come back
 	OwnViews              bool // each leader band shows when that node itself believed that it led
@@ -281,6 +282,8 @@ func (v *viewBuilder) label(op history.Op) string {
 		return v.resultLabel(op) + " failed"
 	case op.Outcome == history.Unknown:
 		return v.resultLabel(op) + ", outcome unknown"
+	case op.In.F == history.CAS && !op.Out.Swapped:
+		return v.resultLabel(op) + ": refused"
 	default:
 		return v.resultLabel(op)
 	}

@@ -23,7 +23,9 @@ func (v *viewBuilder) drawRows() {
 		if _, ok := rows[s]; !ok {
 			y += viewRowH
 			rows[s] = y - viewRowH/2
-			v.Rows = append(v.Rows, v.row(op, y-viewRowH/2))
+			row := v.row(op, rows[s])
+			v.SplitClients = v.SplitClients || slices.ContainsFunc(v.Rows, func(r viewRow) bool { return r.Name == row.Name })
+			v.Rows = append(v.Rows, row)
 		}
 		v.drawBar(op, rows[s])
 	}
@@ -51,7 +53,8 @@ func (v *viewBuilder) drawBar(op history.Op, y float64) {
 	b.LabelX = b.X + 11
 	if b.Badge != "" {
 		b.LabelX = b.X + 31
-		v.Badges = true
+		v.Crosses = v.Crosses || b.Badge == "✕"
+		v.Numbers = v.Numbers || b.Badge != "✕"
 	}
 	culprit := v.isCulprit(op)
 	switch {
