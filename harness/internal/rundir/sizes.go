@@ -34,8 +34,11 @@ func (d Dir) CheckSizes(recorded map[string]int64) error {
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
 		isRepacked := sizes[name] == 0 && sizes[name+zstdSuffix]+sizes[strings.TrimSuffix(name, zstdSuffix)] > 0
 		if sizes[name] < recorded[name] && !isRepacked {
-			return fmt.Errorf("the files of the run in %s are incomplete: %s has %d of its %d bytes; copy the whole directory again",
-				d, name, sizes[name], recorded[name])
+			problem := fmt.Sprintf("has %d of its %d bytes", sizes[name], recorded[name])
+			if _, err := os.Stat(filepath.Join(string(d), name)); os.IsNotExist(err) {
+				problem = "is missing"
+			}
+			return fmt.Errorf("the files of the run in %s are incomplete: %s %s; copy the whole directory again", d, name, problem)
 		}
 	}
 	return nil

@@ -51,7 +51,7 @@ func printRunningNodes(out io.Writer, dir harness.Dir) error {
 	for _, n := range slices.Sorted(maps.Keys(t.Kept)) {
 		fmt.Fprintf(out, "  %s  http://%s\n", n, t.Kept[n])
 	}
-	if t.Runtime == "local" {
+	if t.Runtime == "local" && len(t.Nodes) > 1 {
 		fmt.Fprintln(out, "They can no longer reach each other, because the proxies between them ended with the run.")
 	}
 	fmt.Fprintln(out, "Remove them with `senkei heal` once this command has ended.")
