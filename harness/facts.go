@@ -128,6 +128,9 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 
 // gapOf returns the gap in the recovery that v reports, or nil.
 func (t Test) gapOf(v checker.Verdict) *recovery.Gap {
+	if writes := t.Recovery.Writes; v.Kind == recovery.ReadOnly && writes != nil && writes.Function != "" {
+		return &recovery.Gap{Kind: v.Kind, Function: string(writes.Function)}
+	}
 	for _, gap := range t.Recovery.Gaps {
 		if gap.Kind == v.Kind && gap.Function == v.Subject {
 			return &gap

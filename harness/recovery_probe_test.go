@@ -126,6 +126,17 @@ func TestMissingEvidenceGetsTheSameVerdictOnAnyClock(t *testing.T) {
 	}
 }
 
+func TestASwapDoesNotCountAsTheLastWrite(t *testing.T) {
+	store := damagedStore{fails: func(_ time.Duration, _ history.NodeID, in history.Input) bool { return in.F == history.Write }}
+	dir, r := store.run(t, "local")
+	test, err := dir.ReadTest()
+	require.NoError(t, err)
+
+	require.Equal(t, recovery.ReadOnly, r.Checks.Kind, r.Reason)
+	require.Less(t, test.Recovery.Writes.LastWrite, store.restartedAt+100*time.Millisecond)
+	require.Equal(t, test.Recovery.Writes.LastWrite, r.Facts.Outage.From)
+}
+
 // restrictedStore is a fake cluster that refuses some requests by design, from its start on.
 type restrictedStore struct {
 	damagedStore

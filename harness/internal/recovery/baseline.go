@@ -62,6 +62,8 @@ type Baseline struct {
 	lastServed time.Duration
 	// lastUpdate is when the latest operation that stored something ended, or 0 if there was none.
 	lastUpdate time.Duration
+	// lastUpdateBy is the same for each function.
+	lastUpdateBy map[history.Func]time.Duration
 	// failedUpdate is the latest request that tried to store something, in vain. Its F is empty if there was none.
 	failedUpdate history.Input
 	// isDataGone is set once a node has said that stored data no longer exists.
@@ -116,7 +118,8 @@ func NewBaseline(c Clients) *Baseline {
 		clients: c, nameClient: history.NameClients(c.Count, len(c.Nodes)),
 		samples: map[form][]history.Input{}, isServed: map[attempt]bool{},
 		keys: map[string]*keyRecord{}, watches: map[uint64]*watch{}, repeats: map[string]history.Op{},
-		reads: newSharing(), updates: newSharing(), reliability: reliability{hasJustFailed: map[attempt]bool{}},
+		lastUpdateBy: map[history.Func]time.Duration{},
+		reads:        newSharing(), updates: newSharing(), reliability: reliability{hasJustFailed: map[attempt]bool{}},
 	}
 }
 
@@ -135,6 +138,7 @@ func (b *Baseline) Add(op history.Op) {
 	}
 	if f.stores() && hadEffect(op) {
 		b.lastUpdate = max(b.lastUpdate, op.End)
+		b.lastUpdateBy[f.function] = max(b.lastUpdateBy[f.function], op.End)
 	} else if f.stores() && op.Outcome != history.OK {
 		b.failedUpdate = op.In
 	}

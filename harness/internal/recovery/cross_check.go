@@ -109,6 +109,10 @@ func (p *Probe) addCrossCheck(s *script, op history.Op, isMet bool) {
 		return
 	case !isMet:
 		s.gap.Conclusive, s.gap.Nodes = true, nil
+		if s.gap.Failures >= FailuresMin { // a cross-check does not make up for too few attempts
+			s.gap.Failures += s.crossChecks
+			s.gap.Until = op.End
+		}
 		if s.tryOnOldKey(p.baseline, op) {
 			return
 		}
@@ -157,7 +161,11 @@ func (p *Probe) Finish(r *Record) {
 
 		// A store that takes no update at all is read-only, whichever forms were tried through whichever nodes.
 		writes.Failures += s.gap.Failures
-		writes.Unclear, writes.Cause, writes.Until = s.gap.Unclear, s.gap.Cause, s.gap.Until
+		writes.Unclear, writes.Cause, writes.Until = s.gap.Unclear, s.gap.Cause, max(writes.Until, s.gap.Until)
+
+		// The script got no further than this function, and others may have worked for longer.
+		writes.Function = s.steps[s.furthest].function
+		writes.LastWrite = cmp.Or(b.lastUpdateBy[writes.Function], b.lastUpdate)
 	}
 
 	if writes.Failures > 0 || writes.Succeeded && !b.HasStored() {

@@ -40,7 +40,7 @@ func newGap(what checker.Kind, op history.Op, failures int, until time.Duration)
 	g := Gap{Kind: what, Failures: failures, Until: until}
 	switch {
 	case op.Outcome != history.OK:
-		g.Cause = checker.Cause(op)
+		g.Cause = describeCause(op)
 		g.Unclear = op.EndedWith(history.ReplyUnclear) || op.EndedWith(history.NotAsked) || op.EndedWith(history.ClientSilent)
 	case what == MuteWatch:
 		g.Cause = op.Subject() + " succeeded, but without that change"
@@ -48,6 +48,16 @@ func newGap(what checker.Kind, op history.Op, failures int, until time.Duration)
 		g.Cause = op.Claim()
 	}
 	return g
+}
+
+// describeCause is like [checker.Cause], but also names the offset of a poll, or the element of an insertion.
+func describeCause(op history.Op) string {
+	switch op.In.F {
+	case history.Poll, history.Append, history.Add, history.Enqueue, history.Push:
+		return fmt.Sprintf("%s's %s%s%s", op.Who(), op.In, op.On(), strings.TrimPrefix(checker.Cause(op), op.Subject()))
+	default:
+		return checker.Cause(op)
+	}
 }
 
 // Gaps is a list with at most one gap for each Kind and Function.

@@ -92,7 +92,9 @@ type Downtime struct {
 
 // WriteProbe is the result of the writes that a run tried after its final reads.
 type WriteProbe struct {
-	// LastWrite is when the last acknowledged write of the history ended, or 0 if there is none.
+	// Function is that of the writes that failed. It is empty in runs of earlier releases.
+	Function history.Func `json:"function,omitempty"`
+	// LastWrite is when the last such acknowledged write of the history ended, or 0 if there is none.
 	LastWrite time.Duration `json:"last_write"`
 	Succeeded bool          `json:"succeeded"`
 	Failures  int           `json:"failures"`
@@ -226,6 +228,6 @@ func blame(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
 	}
 	return checker.Verdict{
 		Status: checker.Invalid, Kind: kind, Summary: summary,
-		Reason: reason + " If it only needs more time, raise times.recover in the description.",
+		Reason: reason + " If the store only needs more time, raise times.recover in the description.",
 	}
 }

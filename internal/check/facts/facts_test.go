@@ -142,3 +142,25 @@ func TestARefusedWriteThatWasReadHasItsRequests(t *testing.T) {
 	f.Operations[0].Exchanges = make([]exchange.Exchange, 2)
 	require.Contains(t, f.describeResent(), "a node that it tried earlier")
 }
+
+func TestAnOutageOfLaterPagesIgnoresAppendsAndTheFirstPage(t *testing.T) {
+	ops := []history.Op{opAt(1, history.Poll), opAt(2, history.Poll), opAt(3, history.Append), opAt(4, history.Poll), opAt(5, history.Poll)}
+	for i, value := range []history.Value{"3", "3", "7", "0", "3"} {
+		ops[i].In.Value = value
+	}
+	ops[1].Outcome, ops[4].Outcome = history.Failed, history.Failed
+
+	var f Facts
+	f.DateOutage(history.History{Ops: ops}.ByKey(), &checker.RecoveryGap{Keys: []string{ops[0].In.Key}})
+	require.Equal(t, &Window{time.Second, 2 * time.Second}, f.Outage)
+}
+
+func TestALateLossPointsToTheFirstViolation(t *testing.T) {
+	stale, write, read := opAt(1, history.Read), opAt(5, history.Write), opAt(6, history.Read)
+	first := checker.Verdict{Status: checker.Invalid, Evidence: &checker.Core{Culprit: stale, Ops: []history.Op{stale}}}
+	core := &checker.Core{Culprit: read, Ops: []history.Op{write, read}, Loss: &checker.Loss{Write: write, Seen: write, Missed: read}}
+
+	f := OfCore(core)
+	f.Describe(Run{Verdict: checker.Verdict{Status: checker.Invalid, Evidence: core, Parts: []checker.Verdict{first}}})
+	require.Contains(t, f.Brief[0], "a violation by 1.000 s already")
+}

@@ -100,7 +100,7 @@ func explainStuck(behind, ahead *replica, faults []history.Span) checker.Verdict
 	return checker.Verdict{
 		Status: checker.Invalid, Kind: Stuck, Summary: "a replica does not catch up",
 		Reason: reason + describeFaults(faults, passed, s.At) +
-			" If it only needs more time, raise times.recover in the description.",
+			" If the store only needs more time, raise times.recover in the description.",
 	}
 }
 
