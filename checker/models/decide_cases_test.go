@@ -91,6 +91,8 @@ func TestDecideReturnsProof(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			d, applies := c.decider.Decide(c.ops)
 			require.True(t, applies)
+			require.Subset(t, d.Proof, d.Essential)
+			d.Essential = nil
 			require.Equal(t, model.Decision{Proof: c.proof, Parts: c.parts, Why: c.why}, d)
 		})
 	}

@@ -1,6 +1,7 @@
 package models
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -131,7 +132,7 @@ func (l *logOffsets) recordOffsets(i int, op history.Op) *model.Decision {
 		}
 		offset, ok := parseInt(op.Out.Value, math.MaxInt64)
 		if !ok || offset < 0 {
-			return new(violationf(l.completeProof([]int{i}), "an append was given offset %s", op.Out.Value))
+			return blaming(violationf(l.completeProof([]int{i}), "an append was given offset %s", op.Out.Value), i)
 		}
 		return l.place(i, offset, op.In.Value)
 	}
@@ -154,24 +155,32 @@ func (l *logOffsets) place(i int, offset int64, v history.Value) *model.Decision
 	by, appended := l.appends[v]
 	switch {
 	case !appended:
-		return new(violationf(l.completeProof([]int{i}), "a poll returned %s, which nobody appended", v))
+		return blaming(violationf(l.completeProof([]int{i}), "a poll returned %s, which nobody appended", v), i)
 	case offset >= int64(len(l.entries)):
-		return new(violationf(nil, "%s is said to be at offset %d, but only %s can have been appended",
-			v, offset, textfmt.Count(len(l.entries), "entry")))
+		return blaming(violationf(nil, "%s is said to be at offset %d, but only %s can have been appended",
+			v, offset, textfmt.Count(len(l.entries), "entry")), i)
 	case l.isSkipped(i, int(offset), by):
-		return new(violationf(l.completeProof([]int{i, l.witness[offset], by}),
-			"a poll skipped %s, whose append was acknowledged, and returned %s instead", l.entries[offset], v))
+		return blaming(violationf(l.completeProof([]int{i, l.witness[offset], by}),
+			"a poll skipped %s, whose append was acknowledged, and returned %s instead", l.entries[offset], v), i, l.witness[offset])
 	case l.offsetOf[by] != noIndex:
-		return new(violationf(l.completeProof([]int{i, l.witness[l.offsetOf[by]], by}),
-			"%s is said to be at offset %d and at offset %d", v, l.offsetOf[by], offset))
+		return blaming(violationf(l.completeProof([]int{i, l.witness[l.offsetOf[by]], by}),
+			"%s is said to be at offset %d and at offset %d", v, l.offsetOf[by], offset), i, l.witness[l.offsetOf[by]])
 	case l.entries[offset] != history.Absent:
-		return new(violationf(l.completeProof([]int{i, l.witness[offset]}),
-			"offset %d was seen with two entries, %s and %s", offset, l.entries[offset], v))
+		return blaming(violationf(l.completeProof([]int{i, l.witness[offset]}),
+			"offset %d was seen with two entries, %s and %s", offset, l.entries[offset], v), i, l.witness[offset])
 	default:
 		l.entries[offset], l.witness[offset], l.offsetOf[by] = v, i, int(offset)
 		l.length = max(l.length, int(offset)+1)
 		return nil
 	}
+}
+
+// blaming returns d with the operations at the given positions as its essential ones. A search would not find them in a
+// long log, because the proof also holds all appends at lower offsets.
+func blaming(d model.Decision, positions ...int) *model.Decision {
+	slices.Sort(positions)
+	d.Essential = slices.Compact(positions)
+	return &d
 }
 
 // isSkipped reports whether ops[i] is a poll that lacks the entry which an append put at offset. In its place, the
@@ -297,26 +306,35 @@ func (l *logOffsets) refute(early, late int) model.Decision {
 			proof = append(proof, l.witness[l.offsetOf[i]])
 		}
 	}
-	if proof != nil {
-		proof = l.completeProof(proof)
+
+	why := describeLogInversion(l.ops[early], l.ops[late])
+	if proof == nil {
+		return violationf(nil, "%s", why)
 	}
-	x, y := l.ops[early], l.ops[late]
+
+	d := violationf(l.completeProof(proof), "%s", why)
+	hasNoResult := func(i int) bool { return !isAcked(l.ops[i]) || model.IsStep(l.ops[i]) }
+	return *blaming(d, slices.DeleteFunc(proof, hasNoResult)...)
+}
+
+// describeLogInversion says why x cannot have ended before y began.
+func describeLogInversion(x, y history.Op) string {
 	been, appended := "had been", "had been appended"
 	if model.IsStep(x) {
 		been, appended = "was there", "was"
 	}
 	switch {
 	case x.In.F == history.Append && y.In.F == history.Append:
-		return violationf(proof, "%s was appended after %s %s, but is before it in the log",
+		return fmt.Sprintf("%s was appended after %s %s, but is before it in the log",
 			y.In.Value, x.In.Value, been)
 	case y.In.F == history.Append:
-		return violationf(proof,
+		return fmt.Sprintf(
 			"a poll returned entries up to the offset of %s, or beyond, before the append of that began", y.In.Value)
 	case x.In.F == history.Append:
-		return violationf(proof, "a poll from offset %s returned nothing, but %s %s there or beyond",
+		return fmt.Sprintf("a poll from offset %s returned nothing, but %s %s there or beyond",
 			y.In.Value, x.In.Value, appended)
 	default:
-		return violationf(proof, "a poll from offset %s returned nothing, but another one had returned what was there",
+		return fmt.Sprintf("a poll from offset %s returned nothing, but another one had returned what was there",
 			y.In.Value)
 	}
 }
