@@ -80,12 +80,50 @@ func TestAStepInAFunctionTriesAllItsPlaces(t *testing.T) {
 			require.Contains(t, r.String(), fmt.Sprintf("operation %d of save", fatal))
 		}
 
-		for operations, warnings := range map[int]int{30: 0, 1000: 1} {
+		for operations, warnings := range map[int]int{30: 1, 1000: 2} {
 			r := run(t, trialInFunction(operations, 0), Limits{})
 			require.Equal(t, checker.Valid, r.Verdict().Status)
 			require.Len(t, r.Warnings, warnings)
 		}
 	})
+}
+
+func TestAShortenedFunctionIsTriedAtItsRemainingPlaces(t *testing.T) {
+	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.InFunction("save", 5)}}
+	for name, c := range map[string]struct {
+		operations, fatal int
+		isLongOnSeed1     bool
+		unfired           outcome
+		want              checker.Status
+	}{
+		"fixed":                   {3, 0, false, pass, checker.Valid},
+		"fixed, the only fault":   {3, 0, false, starved, checker.Valid},
+		"fatal at the first":      {3, 1, false, pass, checker.Invalid},
+		"fatal at the last":       {3, 3, false, starved, checker.Invalid},
+		"fails without the fault": {3, 0, false, other, checker.Invalid},
+		"never called":            {0, 0, false, pass, checker.Unknown},
+		"seldom long":             {3, 0, true, pass, checker.Unknown},
+	} {
+		store := func(spec experiment.Spec) outcome {
+			switch _, count, _ := spec.Faults[0].After[0].Function(); {
+			case count == c.fatal && spec.Test.Seed%8 == 0:
+				return same
+			case count <= c.operations, c.isLongOnSeed1 && spec.Test.Seed == 1:
+				return pass
+			}
+			return withSteps(c.unfired)
+		}
+		spec := experiment.Spec{Faults: nemesis.Schedule{step}}
+		r := run(t, Trial{Spec: spec, Before: harness.Replays{Tries: 10, Found: 10}, Loop: loopOn(store)}, Limits{})
+		assert.Equal(t, c.want, r.Verdict().Status, name)
+	}
+}
+
+func TestAConfirmationNamesThePlaceThatItDependsOn(t *testing.T) {
+	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.Logged("rewriting")}}
+	trial := Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: harness.Replays{Tries: 10, Found: 10}}
+	require.Contains(t, fmt.Sprint(run(t, trial, Limits{}, pass).Warnings), "away from the log line 'rewriting'")
+	require.Empty(t, run(t, trial, Limits{}, same).Warnings)
 }
 
 func TestUntriedPlacesConfirmNothing(t *testing.T) {

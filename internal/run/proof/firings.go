@@ -89,27 +89,35 @@ func assumedFirings(failures int, faults nemesis.Schedule) firings {
 	return f
 }
 
-// missingStep returns a sentence on the first step that has not fired often enough to confirm a fix, or "".
-func (r *Result) missingStep() string {
+// missingFiring returns the first firing that was too rare to confirm a fix, and the count that it needs. The count is 0 if
+// none is missing.
+func (r *Result) missingFiring() (firing, int) {
 	if !r.isComparison() {
-		return ""
+		return firing{}, 0
 	}
 
 	before := firingsOf(r.Before, r.faults)
 	for _, k := range before.sorted() {
 		needed := before[k] * r.PassesNeeded() / max(1, r.Before.Tries)
-		if r.fired[k] >= needed {
-			continue
+		if r.fired[k] < needed {
+			return k, needed
 		}
-
-		name := describeStep(r.faults, k.step-1)
-		if k.repetition > 1 {
-			name = fmt.Sprintf("repetition %d of %s", k.repetition, name)
-		}
-		return fmt.Sprintf("A confirmation takes %s of %s, but the passes had %d.",
-			textfmt.Count(needed, "firing"), name, r.fired[k])
 	}
-	return ""
+	return firing{}, 0
+}
+
+// missingStep returns a sentence on [Result.missingFiring], or "".
+func (r *Result) missingStep() string {
+	k, needed := r.missingFiring()
+	if needed == 0 {
+		return ""
+	}
+
+	name := describeStep(r.faults, k.step-1)
+	if k.repetition > 1 {
+		name = fmt.Sprintf("repetition %d of %s", k.repetition, name)
+	}
+	return fmt.Sprintf("A confirmation takes %s of %s, but the passes had %d.", textfmt.Count(needed, "firing"), name, r.fired[k])
 }
 
 // describeStep names the step with the index i, as in "the scenario's step 3 (kill all, at 2s)".

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/internal/run/experiment"
@@ -22,6 +23,38 @@ const (
 	// unreachedPlacesMax is the number of places in a row at which a step must not fire, for the function to be over.
 	unreachedPlacesMax = 4
 )
+
+// moveUnreachedStep allows for a fix that has shortened a function, so that a step's count is never reached. It moves the
+// step to the lowest count within reach, and reports whether it did. The tries must then be made again.
+//
+// A step that still fires at times stays where it is, because the risky path may only have become rare.
+func (p *player) moveUnreachedStep() bool {
+	r := p.result
+	missing, needed := r.missingFiring()
+	isUnreached := needed > 0 && p.firedInAny[firing{missing.step, 1}] == 0 && len(r.Tries) >= min(triesMin, r.PassesNeeded())
+	isClean := r.Verdict().Status != checker.Invalid && r.Tally().Total().Undecided == 0
+	if !isUnreached || !isClean {
+		return false
+	}
+
+	step := missing.step - 1
+	for i, event := range slices.Backward(p.Spec.Faults[step].After) {
+		if function, count, ok := event.Function(); ok && count > 1 {
+			p.Spec = p.specWithEvent(step, i, nemesis.InFunction(function, max(1, count-placesReach)))
+			p.shortened = function
+			return true
+		}
+	}
+	return false
+}
+
+// specWithEvent returns the scenario with e in place of one event of one step, which are given by their indexes.
+func (p *player) specWithEvent(step, event int, e nemesis.Event) experiment.Spec {
+	faults := slices.Clone(p.Spec.Faults)
+	faults[step].After = slices.Clone(faults[step].After)
+	faults[step].After[event] = e
+	return p.Spec.WithFaults(faults)
+}
 
 // tryPlaces moves each step that waits for a function through the function's other places, while the fix stands.
 func (p *player) tryPlaces(ctx context.Context, progress func(*Result)) error {
@@ -43,6 +76,9 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 	r, seeds := p.result, p.seedsPerPlace()
 	function, planned, _ := p.Spec.Faults[step].After[event].Function()
 	first, last := max(1, planned-placesReach), planned+placesReach
+	if function == p.shortened {
+		seeds = max(seeds, r.TriesNeeded()) // no try was at the baseline's place, and any place may stand for it
+	}
 
 	begun, reached := 0, planned
 	placeOf := func(try int) int { return first + try/seeds }
@@ -57,10 +93,7 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 			return begun - 1, true
 		},
 		Play: func(ctx context.Context, try int) (*experiment.Run, error) {
-			faults := slices.Clone(p.Spec.Faults)
-			faults[step].After = slices.Clone(faults[step].After)
-			faults[step].After[event] = nemesis.InFunction(function, placeOf(try))
-			spec := p.Spec.WithFaults(faults).WithSeed(p.nextSeed + uint64(try))
+			spec := p.specWithEvent(step, event, nemesis.InFunction(function, placeOf(try))).WithSeed(p.nextSeed + uint64(try))
 			return p.Loop.Runner.Run(ctx, spec, experiment.Silent{})
 		},
 		Done: func(n int, run *experiment.Run, err error) error {
@@ -90,12 +123,38 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 
 	if !isComplete() {
 		r.untriedPlaces = fmt.Sprintf("The budget ended before %s had tried all places in its function.",
-			describeStep(p.Spec.Faults, step))
+			describeStep(r.faults, step))
 	} else if first > 1 || reached == last {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("The fault was tried at operations %d to %d of %s, counted over its calls. "+
 			"If one call makes more, sweep them with a range in `count`.", first, reached, function))
 	}
 	return err
+}
+
+// caveats returns the warnings that go with a confirmation whose faults wait for a place in the store's code.
+func (p *player) caveats() (warnings []string) {
+	if p.shortened != "" {
+		warnings = append(warnings, fmt.Sprintf("The function %s no longer reaches the scenario's count, so the fault was tried "+
+			"at its remaining operations.", p.shortened))
+	}
+
+	var places []string
+	for _, step := range p.Spec.Faults {
+		for _, event := range step.After {
+			if function, _, ok := event.Function(); ok {
+				places = append(places, "the function "+function)
+			} else if pattern, ok := event.Log(); ok {
+				places = append(places, fmt.Sprintf("the log line '%s'", pattern))
+			}
+		}
+	}
+	if len(places) == 0 {
+		return warnings
+	}
+
+	slices.Sort(places)
+	return append(warnings, fmt.Sprintf("This confirmation holds only if the change has not moved the risky work away from %s.",
+		strings.Join(slices.Compact(places), " or ")))
 }
 
 // seedsPerPlace returns how many tries find a failure of the baseline's rate, with the confidence boundConfidence.

@@ -93,7 +93,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
-		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, fired: firings{},
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults,
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.
@@ -105,22 +105,11 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 		first = t.Before.LastSeed + 1
 	}
 
-	p := &player{Trial: t, limits: limits, result: r, nextSeed: first}
-	err := experiment.Play(ctx, t.Loop, experiment.Series[uint64]{
-		Next: p.next,
-		Play: p.play,
-		Owed: 1,
-		Done: func(_ uint64, run *experiment.Run, err error) error {
-			p.underWay--
-			if err := cmp.Or(err, ctx.Err()); err != nil {
-				return err
-			}
-			err = p.count(ctx, run)
-			progress(r)
-			return err
-		},
-	})
-	slices.SortStableFunc(r.Tries, func(a, b Try) int { return cmp.Compare(a.Seed, b.Seed) })
+	p := &player{Trial: t, limits: limits, result: r, firedInAny: firings{}}
+	err := p.trySeeds(ctx, first, progress)
+	if err == nil && ctx.Err() == nil && p.moveUnreachedStep() {
+		err = p.trySeeds(ctx, first, progress)
+	}
 	if err == nil {
 		err = p.tryPlaces(ctx, progress)
 	}
@@ -132,6 +121,10 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 		return r, err
 	case err != nil:
 		r.Warnings = append(r.Warnings, "The replay ended early: "+err.Error())
+	}
+
+	if r.Verdict().Status == checker.Valid {
+		r.Warnings = append(r.Warnings, p.caveats()...)
 	}
 
 	r.Now.Fired = r.fired.String()
@@ -160,12 +153,41 @@ type player struct {
 	nextSeed uint64
 	underWay int
 	examples []tryKind // the kinds of which a run has been kept
+
+	// firedInAny counts the firings in all tries, whatever their outcome.
+	firedInAny firings
+	// shortened is the function whose step moveUnreachedStep has moved, or "".
+	shortened string
 }
 
 // tryKind groups the tries of which the user needs to see only one.
 type tryKind struct {
 	outcome   tally.Outcome
 	signature string
+}
+
+// trySeeds makes the tries that the rate counts, from the seed first on. They replace any earlier ones.
+func (p *player) trySeeds(ctx context.Context, first uint64, progress func(*Result)) error {
+	r := p.result
+	r.Tries, r.Now, r.fired = nil, harness.Replays{}, firings{}
+	p.nextSeed, p.underWay, p.examples = first, 0, nil
+
+	err := experiment.Play(ctx, p.Loop, experiment.Series[uint64]{
+		Next: p.next,
+		Play: p.play,
+		Owed: 1,
+		Done: func(_ uint64, run *experiment.Run, err error) error {
+			p.underWay--
+			if err := cmp.Or(err, ctx.Err()); err != nil {
+				return err
+			}
+			err = p.count(ctx, run)
+			progress(r)
+			return err
+		},
+	})
+	slices.SortStableFunc(r.Tries, func(a, b Try) int { return cmp.Compare(a.Seed, b.Seed) })
+	return err
 }
 
 // next returns the seed of the next try, if the verdict needs one whatever becomes of those under way.
@@ -199,6 +221,7 @@ func (p *player) count(ctx context.Context, run *experiment.Run) error {
 	defer run.Discard()
 	try, err := p.classify(ctx, run)
 
+	p.firedInAny.add(p.Spec.Faults, run.Result.Fired)
 	p.result.Tries = append(p.result.Tries, try)
 	try.addTo(&p.result.Now)
 	if try.CameBack || try.Outcome == tally.Passed {
