@@ -140,7 +140,8 @@ func (s *script) tryOnOldKey(b *Baseline, op history.Op) bool {
 	if op.In.F == history.CAS {
 		s.steps = b.stepsOf(history.Read, history.CAS)
 	}
-	s.oldKey, s.furthest, s.crossChecks = b.order[written], len(s.steps)-1, 0
+	s.oldKey, s.furthest = b.order[written], len(s.steps)-1
+	s.crossChecks, s.failures, s.due = 0, 0, 0
 	s.restart()
 	return true
 }
