@@ -180,6 +180,14 @@ func (s *script) completeTurn(b *Baseline, op history.Op) (progressed bool) {
 		s.noteFailure(b, op)
 		s.restart()
 	default:
+		// A held lock is refused just as a follower would refuse it, so the history of locks seldom has a streak. It is
+		// evidence enough that this node and another one both served before any fault could move the lead.
+		servedWithOthers := s.survey.earlyServers[n] && len(s.survey.earlyServers) > 1
+		isLock := op.In.F == history.Acquire || op.In.F == history.Release
+		if isLock && servedWithOthers && !b.clients.timedOut(op) {
+			s.survey.isShared = true
+		}
+
 		s.steps = slices.DeleteFunc(s.steps, func(st step) bool { return st.node == n })
 		s.restart()
 		s.furthest = 0

@@ -153,6 +153,8 @@ func TestSeedsWithRareCoincidences(t *testing.T) {
 	for seed, what := range map[uint64]string{
 		31052: "a delete fails after its effect, and works on the empty key",
 		31288: "an append that begins a new page is acknowledged after the main phase",
+		32938: "one of two gateways refuses leases",
+		33308: "one of two gateways refuses to release locks",
 	} {
 		store, got := runGenerated(t, Generate(seed))
 		conduct, _ := store.Conduct()
