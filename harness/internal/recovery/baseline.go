@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -108,7 +109,7 @@ type watch struct {
 	prefix    string
 	cursor    history.Cursor
 	hasFailed bool // in its latest operation
-	// abandoned is the latest revision after which the watch failed to resume until the workload moved it, or 0.
+	// abandoned is the oldest revision after which the watch failed to resume until the workload moved it, or 0.
 	abandoned uint64
 }
 
@@ -164,7 +165,9 @@ func (b *Baseline) Add(op history.Op) {
 // addSuccess records which forms the successful operation op has shown to work.
 func (b *Baseline) addSuccess(f form, op history.Op) {
 	switch {
-	case op.In.F == history.CAS && !op.Out.Swapped && f != creatingCAS:
+	case f == creatingCAS && !op.Out.Swapped:
+		b.addSample(refusedCreation, op.In)
+	case op.In.F == history.CAS && !op.Out.Swapped:
 		b.addSample(mismatchedCAS, op.In)
 	case op.In.F == history.Delete && op.Out.Revision > 0:
 		b.hasDeleteRevisions = true
@@ -199,7 +202,7 @@ func (b *Baseline) addFollow(op history.Op) {
 	if before := b.watches[from.Watch]; before != nil {
 		w.abandoned = before.abandoned
 		if before.hasFailed && from.After > before.cursor.After {
-			w.abandoned = before.cursor.After
+			w.abandoned = min(before.cursor.After, cmp.Or(w.abandoned, before.cursor.After))
 		}
 	}
 	b.watches[from.Watch] = w
@@ -235,8 +238,12 @@ func (b *Baseline) addPart(part history.Input, a attempt, op history.Op) {
 		key.failedReads++
 		key.lastFailure = op
 		key.isRead = key.isRead || op.IsGone() // that is an answer too, which the check of durability judges
-		if !b.hasFaults && !isRoutineRefusal(op) {
-			key.earlyRefusers[op.Node] = true
+		hasStarted := b.lastServed > 0         // until then, a refusal says nothing about the key
+		if hasStarted && !b.hasFaults && !isRoutineRefusal(op) {
+			// A lost answer says nothing about the key's place. Nor does the refused release of a lock, which may be free.
+			if !b.clients.timedOut(op) && op.In.F != history.Release {
+				key.earlyRefusers[op.Node] = true
+			}
 			if stores && key.earlyServers[op.Node] && b.updates.earlyServers[op.Node] && b.lastServed >= key.earlyFailedAt {
 				key.earlyFailedUpdates++
 				key.earlyFailedAt = op.End

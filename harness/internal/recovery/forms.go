@@ -29,8 +29,9 @@ var (
 	wideRead      = form{readOnlyTxn, "of several keys"}
 
 	// Only their answers tell these from the plain forms.
-	mismatchedCAS = form{history.CAS, "that finds another value"}
-	emptyDelete   = form{history.Delete, "of an absent key"}
+	mismatchedCAS   = form{history.CAS, "that finds another value"}
+	refusedCreation = form{history.CAS, "that expects no value and finds one"}
+	emptyDelete     = form{history.Delete, "of an absent key"}
 )
 
 // The functions on single keys, by what they do. Within each list, a function needs only those before it.

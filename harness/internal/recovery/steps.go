@@ -170,6 +170,9 @@ func (b *Baseline) rangeSteps(prefix string) []step {
 // variantSteps returns the steps that repeat the remaining forms: those that are not plain, or have several keys.
 func (b *Baseline) variantSteps() []step {
 	steps := demanding(success, b.stepsOfForms(emptyDelete, creatingCAS, mismatchedCAS)) // the checker judges the answers
+	if b.samples[creatingCAS] == nil && b.samples[refusedCreation] != nil {
+		steps = slices.Concat(steps, b.stepsOf(history.Write), demanding(success, b.stepsOfForms(refusedCreation)))
+	}
 
 	// The write tells the newest revision, and some stores take an empty range for an error.
 	if ranges := append(b.rangeSteps(""), demanding(success, b.stepsOfForms(pastRange))...); len(ranges) > 0 {

@@ -155,6 +155,10 @@ func TestSeedsWithRareCoincidences(t *testing.T) {
 		31288: "an append that begins a new page is acknowledged after the main phase",
 		32938: "one of two gateways refuses leases",
 		33308: "one of two gateways refuses to release locks",
+		34284: "a node failed a request by chance before the faults, and now hangs at each release",
+		34326: "a watch fails to resume at an old revision, and by chance at a newer one",
+		34788: "no compare-and-set had created a key, but one had been refused",
+		35562: "a node refused a release before the faults, and now drops each",
 	} {
 		store, got := runGenerated(t, Generate(seed))
 		conduct, _ := store.Conduct()
