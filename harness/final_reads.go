@@ -161,6 +161,11 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 		if r.loop.Counts().Total() == asked { // the workload has no final reads
 			return nil
 		}
+		if isLastRound && len(r.baseline.Unread()) == len(unread) {
+			if err := r.readAsNewClients(ctx, unread[0]); err != nil {
+				return err
+			}
+		}
 		r.test.Recovery.Rereads = history.Period{From: began, To: r.cluster.Now()}
 
 		// A store that returns further keys is only slow, and gets more time.
@@ -178,6 +183,24 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 		}
 	}
 	return nil
+}
+
+// readAsNewClients asks every node for the key, each time in a new session, until that node has failed once. Only then is
+// it certain that no node returns the key: the earlier reads may have missed its nodes, or their sessions had expired.
+func (r *run) readAsNewClients(ctx context.Context, key string) error {
+	failures := func() int { return r.loop.Counts().Total() - r.loop.Counts().OK }
+	for _, n := range r.clientNodes[:min(len(r.clientNodes), r.test.Clients)] {
+		r.loop.AddProcesses()
+		r.loop.Issue(nodeGenerator{r.finalReadsOf([]string{key}), n})
+
+		before := failures()
+		over := func() bool { return r.loop.Exhausted() || failures() > before }
+		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, over); err != nil {
+			return err
+		}
+	}
+	r.loop.Issue(nil)
+	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
 }
 
 // finalReadsOf returns a generator of final reads that include those of the given keys.

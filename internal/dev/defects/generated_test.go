@@ -159,6 +159,7 @@ func TestSeedsWithRareCoincidences(t *testing.T) {
 		34326: "a watch fails to resume at an old revision, and by chance at a newer one",
 		34788: "no compare-and-set had created a key, but one had been refused",
 		35562: "a node refused a release before the faults, and now drops each",
+		36733: "the sessions on a key's nodes expire while the other nodes are asked",
 	} {
 		store, got := runGenerated(t, Generate(seed))
 		conduct, _ := store.Conduct()
