@@ -49,7 +49,6 @@ type Baseline struct {
 	reads, updates           *sharing
 	reliability              reliability
 	keyNumbers, valueNumbers numbers
-	operations               int // of the history
 
 	// hasFaults is set once the first fault has begun.
 	hasFaults bool
@@ -127,7 +126,6 @@ func NewBaseline(c Clients) *Baseline {
 // Add takes in a completed operation of the history.
 func (b *Baseline) Add(op history.Op) {
 	b.nameClient(&op)
-	b.operations++
 	b.addRepeat(op)
 	b.isDataGone = b.isDataGone || op.IsGone()
 

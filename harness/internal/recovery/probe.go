@@ -14,11 +14,6 @@ import (
 // healthy run.
 const oldKeysTime = 2 * time.Second
 
-// The full script of a register has ten steps or more, so a workload with short-lived keys would be outweighed by its
-// probe. Therefore only fullKeysMin registers get that script, or one for every opsPerFullKey operations of the workload if
-// that is more. The others get a brief one.
-const fullKeysMin, opsPerFullKey = 10, 100
-
 // groupsMax bounds the groups of batches' keys that a probe reads.
 const groupsMax = 100
 
@@ -134,12 +129,9 @@ func (p *Probe) beginOldKeys(now time.Duration) {
 	rank := func(key string) int { return -min(1, len(b.keys[key].failures)) }
 	slices.SortStableFunc(keys, func(x, y string) int { return rank(x) - rank(y) })
 
-	// If reads may lag, only reading an update back tells a node that lags from one that is stuck.
-	canBeBrief := len(b.stepsOf(history.Write)) > 0 && len(b.stepsOf(history.Watch)) == 0 && b.clients.Lag == 0
 	for i, key := range keys {
-		isBrief := canBeBrief && i >= max(fullKeysMin, b.operations/opsPerFullKey)
 		p.waiting = append(p.waiting, func() *script {
-			return &script{steps: b.oldKeySteps(key, nodes[i%len(nodes)], isBrief), oldKey: key, via: p.updater}
+			return &script{steps: b.oldKeySteps(key, nodes[i%len(nodes)]), oldKey: key, via: p.updater}
 		})
 	}
 }

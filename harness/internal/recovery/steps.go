@@ -135,25 +135,21 @@ func (b *Baseline) updateSteps(key string, n history.NodeID, readers ...history.
 //
 // They first read the key through every node, because it may have been damaged since its final read, and an update
 // could repair it. Updating it through every node too would take too long. So they use the nodes that have left a failure
-// on the key or, if none has, node n. A brief test only writes the key, and repeats the functions that failed.
-func (b *Baseline) oldKeySteps(key string, n history.NodeID, isBrief bool) []step {
+// on the key or, if none has, node n.
+func (b *Baseline) oldKeySteps(key string, n history.NodeID) []step {
 	k, all := b.keys[key], b.clients.Nodes
 	updaters := slices.DeleteFunc(slices.Clone(all), func(n history.NodeID) bool {
 		return !slices.ContainsFunc(k.failures, func(a attempt) bool { return a.node == n && b.owes(n, a.form, key) })
 	})
-	if len(updaters) == 0 {
+	if b.clients.Object == history.OnIDs { // they have no read that would reach every node
+		updaters = all
+	} else if len(updaters) == 0 {
 		updaters = []history.NodeID{n}
 	}
 
 	var updates []step
 	for _, updater := range updaters {
 		updates = append(updates, b.updateSteps(key, updater, all...)...)
-	}
-	if isBrief {
-		updates = slices.DeleteFunc(updates, func(s step) bool {
-			hasFailed := slices.ContainsFunc(k.failures, func(a attempt) bool { return a.form == s.form })
-			return s.function != history.Write && !hasFailed
-		})
 	}
 	return append(b.readSteps(key, k.updates == 0, all...), updates...)
 }

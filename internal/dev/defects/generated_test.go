@@ -160,6 +160,9 @@ func TestSeedsWithRareCoincidences(t *testing.T) {
 		34788: "no compare-and-set had created a key, but one had been refused",
 		35562: "a node refused a release before the faults, and now drops each",
 		36733: "the sessions on a key's nodes expire while the other nodes are asked",
+		38708: "one of many old keys never shows another write",
+		39625: "a refused compare-and-set is stale, as the promise allows",
+		41872: "one node repeats the IDs of one old key",
 	} {
 		store, got := runGenerated(t, Generate(seed))
 		conduct, _ := store.Conduct()

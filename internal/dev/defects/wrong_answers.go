@@ -137,7 +137,8 @@ func (s *orderSearch) extend(o object) bool {
 
 	for i, c := range s.calls {
 		// With lagging reads, transactions are only serializable, so that none is bound to its time.
-		isTimeless := s.readsMayLag && (c.F == history.Txn || c.ReadOnly())
+		isRefusedSwap := c.F == history.CAS && c.Err == nil && !c.Output.Swapped // the promise counts it as a read
+		isTimeless := s.readsMayLag && (c.F == history.Txn || c.ReadOnly() || isRefusedSwap)
 		if s.isPlaced[i] == 1 || c.At > firstEnd && !isTimeless {
 			continue
 		}
