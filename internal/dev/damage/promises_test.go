@@ -240,6 +240,13 @@ func (r run) losesNoWrite() bool {
 // has replaced.
 func (r run) showAllUpdates(isChosen func(read history.Op) bool) bool {
 	ops := filter(singleKeyed(r.Ops), func(op history.Op) bool { return !isLookup(op) || r.isFinal(op) && isChosen(op) })
+	for i, op := range ops {
+		replaces := func(cas history.Op) bool { return cas.Out.Swapped && cas.In.Expect == op.In.Value }
+		if op.Outcome == history.Unknown && op.In.Value != history.Absent && slices.ContainsFunc(ops, replaces) {
+			ops[i].In.F, ops[i].Outcome = history.Write, history.OK // it has certainly taken effect
+		}
+	}
+
 	precedes := func(a, b history.Op) bool {
 		isReplaced := b.Out.Swapped && !isLookup(a) && b.In.Expect == a.In.Value && a.In.Value != history.Absent
 		return isReplaced || inRealTime(a, b) && (r.isFinal(b) || a.Process == b.Process)

@@ -38,6 +38,11 @@ func (r run) allowsForWatches(verdict checker.Status) bool {
 			r.without(func(op history.Op) bool { return op.Invoke < outage && isLookup(op) }),
 		}
 		periods[0].test.Crash = ""
+
+		// The client of an open watch may still hold events that the outage has erased.
+		if verdict == checker.Valid {
+			periods[1] = periods[1].without(periods[0].hasOpenedWatchOf)
+		}
 	}
 
 	unexplained := filter(periods, func(p run) bool { return !explanation{run: p}.exists() })
@@ -45,6 +50,12 @@ func (r run) allowsForWatches(verdict checker.Status) bool {
 		return len(unexplained) > 0 && !r.mayRewrite()
 	}
 	return !slices.ContainsFunc(unexplained, func(p run) bool { return !explanation{run: p, isLenient: true}.exists() })
+}
+
+func (r run) hasOpenedWatchOf(op history.Op) bool {
+	return op.In.F == history.Follow && slices.ContainsFunc(r.Ops, func(earlier history.Op) bool {
+		return earlier.In.F == history.Follow && succeeded(earlier) && earlier.In.Value.Cursor().Watch == op.In.Value.Cursor().Watch
+	})
 }
 
 // without returns a copy of r that lacks some operations.
