@@ -196,7 +196,8 @@ func (j *runJudge) check(
 	// Skip this if t.Outages is not empty. The store was allowed to lose its data in those outages, but the
 	// weaker models would count the loss as a violation.
 	if len(t.Outages) == 0 && (promised.IsWeak() || !j.VerdictOnly) {
-		r.Consistency, err = r.WeakerModels(ctx, p, object, time.Duration(t.Time), lim)
+		r.MainPhase = time.Duration(t.Time)
+		r.Consistency, err = r.WeakerModels(ctx, p, object, lim)
 		if err != nil {
 			return run, property, err
 		}

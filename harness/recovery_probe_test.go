@@ -239,7 +239,7 @@ func TestAGapSaysWhenTheProbeLastReadItsKey(t *testing.T) {
 // A run of 4 s has 240 operations, and so 40 keys of six operations.
 const shortKeyOps, shortKeys = 6, 40
 
-func TestTheProbeOfShortLivedKeysReadsAllAndSwapsFew(t *testing.T) {
+func TestTheProbeReadsAndSwapsEveryShortLivedKey(t *testing.T) {
 	s := damagedStore{fake: newFake()}
 	dir, r := runWithKeysOf(t, &s, s.Nodes(), Virtual, 3, shortKeyOps)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
@@ -258,16 +258,11 @@ func TestTheProbeOfShortLivedKeysReadsAllAndSwapsFew(t *testing.T) {
 		}
 	}
 
-	swapped := 0
 	for i := 1; i < shortKeys; i++ {
 		key := "k" + strconv.Itoa(i)
 		require.Len(t, readers[key], len(s.Nodes()), key)
-		if isSwapped[key] {
-			swapped++
-		}
+		require.True(t, isSwapped[key], key)
 	}
-	require.GreaterOrEqual(t, swapped, 10)
-	require.Less(t, swapped, shortKeys/2)
 }
 
 func TestTheProbeWritesEveryShortLivedKey(t *testing.T) {

@@ -330,7 +330,7 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {
 		return nil
 	}
-	r.Consistency, err = r.WeakerModels(ctx, property, v, 0, p.Limits)
+	r.Consistency, err = r.WeakerModels(ctx, property, v, p.Limits)
 	if err != nil || p.Property != nil {
 		return err
 	}
@@ -347,10 +347,8 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 
 // WeakerModels checks a non-linearizable history of registers against the weaker consistency models. It returns nil for
 // any other history, or if the budget runs out before there is a result.
-//
-// mainPhase is the length of a run's main phase, or 0 for a file. A model counts as tested only by that phase.
 func (in *Input) WeakerModels(
-	ctx context.Context, p checker.Property, v checker.Verdict, mainPhase time.Duration, lim checker.Limits,
+	ctx context.Context, p checker.Property, v checker.Verdict, lim checker.Limits,
 ) (*consistency.Judgement, error) {
 	if v.Status != checker.Invalid || !consistency.Applies(in.Ops.History) {
 		return nil, nil
@@ -363,7 +361,7 @@ func (in *Input) WeakerModels(
 	defer release()
 	weaker, _ := judge.Await(ctx, func() *consistency.Judgement {
 		judged := consistency.Judge(ctx, h, checker.InitialOf(p), v, lim)
-		final := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Start >= mainPhase })
+		final := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Start >= in.MainPhase })
 		if final > 0 {
 			judged = judged.TestedBy(h.Ops[:final])
 		}

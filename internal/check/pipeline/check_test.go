@@ -379,7 +379,7 @@ func TestViolationSurvivesTimeoutInWeakerModels(t *testing.T) {
 	require.False(t, in.Ops.InMemory())
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
-	weaker, err := in.WeakerModels(ctx, specs.Register.Property, checker.Verdict{Status: checker.Invalid}, 0, checker.Limits{})
+	weaker, err := in.WeakerModels(ctx, specs.Register.Property, checker.Verdict{Status: checker.Invalid}, checker.Limits{})
 	require.NoError(t, err)
 	require.Nil(t, weaker)
 }

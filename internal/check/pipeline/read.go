@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"time"
 
 	"senkei/checker"
 	"senkei/history"
@@ -64,6 +65,8 @@ type Input struct {
 	Transactions *txn.History
 	Account      formats.Account // zero if the history was given in memory
 	Notes        []string
+	// MainPhase is the length of a run's main phase, or 0 for a file. Only that phase tests the weaker models.
+	MainPhase time.Duration
 
 	source  source // zero if the history was given in memory
 	file    *formats.File
