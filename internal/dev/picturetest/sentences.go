@@ -99,6 +99,8 @@ func (m mention) fits(op history.Op) bool {
 		return true
 	case op.Out.Swapped:
 		return m.value == op.In.Expect.String()
+	case m.value == "nothing" && op.Out.Value == history.List():
+		return true
 	}
 	// The result of a collection may be quoted in part.
 	result := words(op.Out.Value.String())
