@@ -22,15 +22,15 @@ var repeatVariants = map[history.Func]string{
 	history.Poll: "from a certain offset", history.Transfer: "between certain accounts", history.Batch: "on certain keys",
 }
 
-// addRepeat keeps op if the probe should repeat it: each log's latest poll from its middle, and the transfers and batches
-// that have failed, and not worked since.
+// addRepeat keeps op if the probe should repeat it: each log's latest poll of each outcome from its middle, and the
+// transfers and batches that have failed, and not worked since.
 func (b *Baseline) addRepeat(op history.Op) {
 	var part string
 	switch op.In.F {
 	case history.Poll:
 		offset, _ := strconv.ParseInt(string(op.In.Value), 10, 64)
 		if log := b.keys[op.In.Key]; log != nil && 0 < offset && offset < log.length {
-			b.repeats[op.In.Key] = op
+			b.repeats[op.In.Key+" "+op.Outcome.String()] = op // a success at a newer offset must not hide a failure
 		}
 		return
 	case history.Transfer:

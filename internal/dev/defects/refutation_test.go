@@ -139,6 +139,9 @@ func TestTheProbeRepeatsTheWorkloadsOwnArguments(t *testing.T) {
 			}
 			return failing(history.Poll, isOld, errStopped)(s, r)
 		}, "from a certain offset"},
+		"only new offsets work": {workloads.Log(), failing(history.Poll, func(r Request) bool {
+			return r.Value == "1" || r.Value == "2"
+		}, errStopped), "from a certain offset"},
 		"one account is dead": {workloads.Bank(), failing(history.Transfer, has(`"to":3`), errStopped), "between certain accounts"},
 		"one group is dead":   {workloads.LastingWatch(), failing(history.Batch, has("kb3_"), errStopped), "batch"},
 		"keys have a quota": {workloads.Set(), func(s *Store, r Request) (history.Output, error) {
