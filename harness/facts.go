@@ -204,6 +204,9 @@ func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []fac
 	case v.Kind == brokenInvariant, v.Kind == checker.DesignDiffers:
 		w.To = time.Duration(j.test.BrokenAt)
 		w.From = w.To
+	case v.Kind == failedProgramCheck:
+		w.To = time.Duration(j.test.ProgramOutcome.FailedAt)
+		w.From = w.To
 	case v.Kind == replicas.Diverged:
 		c, _ := j.test.compareSamples(j.dir) // the check has reported any error
 		w.From, w.To = c.Divergence()

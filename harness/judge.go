@@ -101,7 +101,7 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 			Prepare: history.NameClients(t.Clients, len(t.clientNodes())),
 		},
 		Property: w.Property, Limits: o.Limits, Certificate: output.File(o.Certificate),
-		Run: &pipeline.RunStages{Check: j.check, Write: j.write},
+		Run: &pipeline.RunStages{Check: j.check, Write: j.write, MayBeEmpty: t.hasOnlyProgram()},
 	})
 	if err != nil {
 		return Result{}, err
@@ -153,6 +153,9 @@ func (j *runJudge) check(
 		unknown := unproved("%v: %s", ErrRuntimeFailed, t.RuntimeFailure)
 		unknown.Property = healthProperty
 		return checker.Merge("run", unknown), unknown, nil
+	}
+	if t.hasOnlyProgram() {
+		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
 	}
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Runtime == Simulated, time.Duration(t.StartUp)
 	for _, d := range t.Recovery.Downtimes {
@@ -265,6 +268,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
 	r.Observed, r.Missed, r.Fired, r.Situations = t.Observed, t.Missed, t.Fired, t.Situations
+	r.Assertions, r.OnlyProgram = t.ProgramOutcome.Held, t.hasOnlyProgram()
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}

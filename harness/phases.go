@@ -14,8 +14,9 @@ import (
 )
 
 // This file takes a run through its phases: a wait for the store's first success; the main phase, in which clients run
-// under faults; the healing of all faults; a wait for the store to recover; the final reads; and the tests of
-// package recovery. On real nodes, each phase ends as soon as it can show nothing more.
+// under faults; the healing of all faults; a wait for the store to recover; the final reads; the tests of package
+// recovery; and the last checks of a workload program. On real nodes, each phase ends as soon as it can show nothing
+// more.
 
 const phaseDriving = "driving"
 
@@ -42,6 +43,7 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 	}
 	var calmSince time.Duration // when the store's time to recover began, if that was before the healing
 	if serves {
+		r.programs.start()
 		if calmSince, err = r.runMainPhase(ctx, p.Schedule); err != nil {
 			return err
 		}
@@ -49,6 +51,7 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 		r.test.Time, calmSince = Duration(r.cluster.Now()), time.Nanosecond
 	}
 	r.loop.Issue(nil)
+	r.programs.stop()
 	r.injector.Stop()
 	quiet := func() bool { return r.loop.Open() == 0 && r.injector.Idle() }
 	if err := r.drive(ctx, phaseHealing, r.cluster.Now()+healTimeout, quiet); err != nil {
@@ -77,8 +80,13 @@ func (t Test) surge() float64 {
 }
 
 // awaitFirstSuccess runs the clients without faults until an operation succeeds. It reports false if none does within
-// the store's time to recover, or if there is no hope of it.
+// the store's time to recover, or if there is no hope of it. Without clients, it waits until the nodes follow one leader.
 func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (serves bool, _ error) {
+	if r.test.hasOnlyProgram() {
+		over := func() bool { return r.poller.hasRecovered(0) || r.nodesHaveExited() }
+		err := r.drive(ctx, phaseDriving, r.test.recoveryTime(), over)
+		return r.poller.hasRecovered(0), err
+	}
 	if !r.test.followsStore() {
 		return true, nil
 	}
@@ -108,6 +116,9 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	r.takeDiskCalls() // forget the calls of the first start, which never come again
 	lostANode := func() bool { return r.injector.LostANode() || r.progress.failFast && r.hasDownNodes() }
 	nothingToLearn := func() bool {
+		if r.programs.isSpent() {
+			return true
+		}
 		if !r.test.followsStore() {
 			return false
 		}
@@ -168,8 +179,36 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	case !recovered():
 		r.noteSymptom("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}
+
+	serves := recovered()
+	if r.test.hasOnlyProgram() {
+		if err := r.compareReplicas(ctx); err != nil {
+			return err
+		}
+	} else {
+		var err error
+		if serves, err = r.readAndProbe(ctx, healed, deadline); err != nil {
+			return err
+		}
+	}
+
+	// The program may rely on every node now, so it is not told of a recovery that is incomplete.
+	if serves && recovered() && !r.hasDownNodes() {
+		if err := r.programs.awaitLastChecks(ctx); err != nil {
+			return err
+		}
+	}
+	if err := r.checkForDeadlocks(ctx, deadline); err != nil {
+		return err
+	}
+	return r.checkNodesStayUp(ctx)
+}
+
+// readAndProbe does the final reads, compares the replicas, and gathers the evidence of a recovery that is due by the
+// deadline. It reports false if every final read failed.
+func (r *run) readAndProbe(ctx context.Context, healed, deadline time.Duration) (serves bool, _ error) {
 	r.loop.Overlap(0)
-	before := r.loop.Counts().OK
+	before, asked := r.loop.Counts().OK, r.loop.Counts().Total()
 	r.baseline.BeginFinalReads()
 	if len(r.test.Crashed) > 0 {
 		r.baseline.Retire(r.test.Crashed)
@@ -180,27 +219,22 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 		margin = finalReadsMargin // no stall explains that
 	}
 	if err := r.runFinalReads(ctx, max(deadline, r.cluster.Now())+margin); err != nil {
-		return err
+		return false, err
 	}
-	serves := r.loop.Counts().OK > before
+	serves = r.loop.Counts().OK > before
 	if serves { // if no final read succeeded, reads from each node would fail too
-		if err := r.readReplicas(ctx, healed+within); err != nil {
-			return err
+		if err := r.readReplicas(ctx, healed+r.test.recoveryTime()); err != nil {
+			return false, err
 		}
 	}
 	if err := r.compareReplicas(ctx); err != nil {
-		return err
+		return false, err
 	}
 	if err := r.awaitConvergence(ctx); err != nil {
-		return err
+		return false, err
 	}
-	if err := r.gatherEvidence(ctx, serves, deadline); err != nil {
-		return err
-	}
-	if err := r.checkForDeadlocks(ctx, deadline); err != nil {
-		return err
-	}
-	return r.checkNodesStayUp(ctx)
+	hasNoFinalReads := r.loop.Counts().Total() == asked
+	return serves || hasNoFinalReads, r.gatherEvidence(ctx, serves, deadline)
 }
 
 // nodesHaveExited reports whether every node that serves clients has exited, and will not be restarted.

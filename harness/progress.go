@@ -40,6 +40,8 @@ type Snapshot struct {
 	// new since the previous snapshot.
 	Violations int
 	Noticed    []Violation
+	// OnlyProgram is set once a workload program has taken the place of Senkei's clients. The Counts then stay zero.
+	OnlyProgram bool
 }
 
 // Violation identifies a key whose history was found invalid while the run was in progress. It is
@@ -151,6 +153,8 @@ func (p *progress) describeWait(now time.Duration) string {
 			text += "; no answer from " + silent
 		}
 		return text
+	case p.phase == phaseLastChecks:
+		return "the workload program to exit"
 	case p.phase == phaseRecovering && silent != "":
 		return silent + " to serve"
 	case p.phase == phaseRecovering && p.run.poller.hasRecovered(p.began):
@@ -185,7 +189,7 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 	if p.run.test.FullDisk != "" {
 		return 0, ErrDiskFull
 	}
-	if p.failFast && (p.violations > 0 || p.hasCrashed(now) || p.run.replicasHaveDiverged()) {
+	if p.failFast && (p.violations > 0 || p.hasCrashed(now) || p.run.replicasHaveDiverged() || p.run.programs.hasFailed()) {
 		return 0, errViolated
 	}
 	return p.next, nil
@@ -206,7 +210,7 @@ func (p *progress) snapshot(now time.Duration, noticed []Violation) Snapshot {
 		Injecting: r.faults.underWay(), Injected: r.faults.take(), Faults: r.injector.InForce(),
 		Healing: r.injector.Healing(), HealErrors: r.injector.Unhealed(),
 		Led: r.poller.leaders, Leader: r.poller.currentLeader(), Term: r.poller.storeTerm(),
-		Violations: p.violations, Noticed: noticed,
+		Violations: p.violations, Noticed: noticed, OnlyProgram: r.test.hasOnlyProgram() && r.programs.hasBegun,
 	}
 
 	for _, n := range r.test.Nodes {

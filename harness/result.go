@@ -33,6 +33,10 @@ type Result struct {
 	BrokenKeys []string       `json:"broken_keys,omitempty"`
 	Counts     loop.Counts    `json:"operations"`
 	Faults     map[string]int `json:"faults"` // number of faults applied, by kind
+	// Assertions lists the messages of the workload program's assertions that held at least once.
+	Assertions []string `json:"assertions,omitempty"`
+	// OnlyProgram is set if that program took the place of Senkei's clients, so that no history was checked.
+	OnlyProgram bool `json:"only_program,omitempty"`
 	// The schedule steps that were not applied, each with the reason.
 	Missed []string `json:"missed,omitempty"`
 	// Fired is [Test.Fired].

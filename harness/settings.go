@@ -19,6 +19,7 @@ func (t Test) Settings() Test {
 	t.KeyPrefix = ""
 	t.Secrets = nil
 	t.Logs = cluster.LogChecks{}
+	t.WorkloadProgram = false
 	t.Replicas = false
 	t.ReplicasAtRest = false
 	t.Plays = nil
@@ -35,6 +36,7 @@ func (t Test) Settings() Test {
 	t.GivenFiles = nil
 	t.Exited = false
 	t.Recovery = recovery.Record{}
+	t.ProgramOutcome = ProgramOutcome{}
 	t.FileSizes = nil
 	t.Played = nil
 	t.Situations = nil

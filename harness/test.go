@@ -114,6 +114,9 @@ type Test struct {
 	Recover  Duration `json:"recover,omitzero"`
 	Seed     uint64   `json:"seed"`
 	Replay   string   `json:"replay"` // the command that repeats the run
+	// ProgramSeed is the seed of the store's workload program. A run that is derived from this one keeps it, even under
+	// another Seed, so that the program makes the same choices.
+	ProgramSeed uint64 `json:"program_seed,omitempty"`
 	// Dialect says how the run's handwritten schedule was read; see nemesis.LatestDialect. It is 0 if there is no such
 	// schedule, and in runs of dialect 1.
 	Dialect int `json:"dialect,omitempty"`
@@ -173,6 +176,8 @@ type Test struct {
 	Defined []nemesis.Definition `json:"defined_faults,omitempty"`
 	// Logs says which checks apply to the nodes' own output, such as lines that must not appear.
 	Logs cluster.LogChecks `json:"logs,omitzero"`
+	// WorkloadProgram is set if the store has a workload program.
+	WorkloadProgram bool `json:"workload_program,omitempty"`
 	// Replicas is set if the nodes that serve clients are asked for their index and hash.
 	Replicas bool `json:"replicas,omitempty"`
 	// ReplicasAtRest is set if their hashes need agree only once they have settled.
@@ -204,6 +209,8 @@ type Test struct {
 	Exited bool `json:"exited,omitempty"`
 	// Recovery records how the store came back from the faults.
 	Recovery recovery.Record `json:"recovery,omitzero"`
+	// ProgramOutcome records the checks of the workload program and of client programs.
+	ProgramOutcome ProgramOutcome `json:"program_outcome,omitzero"`
 	// FileSizes holds the sizes in bytes of the files on which the verdict rests, by name, so that an incomplete copy is
 	// noticed. It is nil if the run was killed, and in files written by older versions.
 	FileSizes map[string]int64 `json:"file_sizes,omitempty"`

@@ -99,6 +99,9 @@ func (p *runProgress) text(s harness.Snapshot) string {
 		fmt.Sprintf("%.0f/s", p.rate), "", "", "", "", cmp.Or(strings.Join(faults, "; "), "no fault"),
 	}
 	const ok, fail, unknown, rate, leader, term, down, violated = 2, 3, 4, 5, 6, 7, 8, 9
+	if s.OnlyProgram {
+		clear(parts[ok : rate+1])
+	}
 	if s.Leader != "" {
 		parts[leader] = fmt.Sprintf("leader %s", s.Leader)
 		if s.Term > 0 {

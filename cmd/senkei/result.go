@@ -118,6 +118,9 @@ func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	}
 	text += fmt.Sprintf(": %s ok, %s failed, %s unknown",
 		textfmt.Number(c.Counts.OK), textfmt.Number(c.Counts.Failed), textfmt.Number(c.Counts.Unknown))
+	if c.OnlyProgram {
+		text = "No history was checked, because only the workload program sent requests"
+	}
 	if len(c.Faults) == 0 {
 		text += describeEvents(c.Result)
 	}

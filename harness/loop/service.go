@@ -18,6 +18,8 @@ const (
 	// Between two scenes, the store serves undisturbed for as long as it took to recover, within these bounds. A
 	// slow store thus still does some work.
 	restTimeMin, restTimeMax = 500 * time.Millisecond, 10 * time.Second
+	// assumedOutage is how long a store is taken not to serve after a fault, if no operation shows it.
+	assumedOutage = time.Second
 )
 
 // service records when the store acknowledged changes.
@@ -82,6 +84,17 @@ func (s *service) noteCalm(at time.Duration) {
 func (s *service) hasRested(now time.Duration) bool {
 	rest := min(max(s.servedSince-s.calmSince, restTimeMin), restTimeMax)
 	return s.servedSince > 0 && now >= s.servedSince+rest
+}
+
+// AssumeService takes the place of an acknowledged change, in a run whose requests the loop does not see. It must be
+// called periodically. hasRecovered reports whether the nodes have followed one leader since the given time.
+func (inj *Injector) AssumeService(now time.Duration, hasRecovered func(since time.Duration) bool) {
+	s := &inj.service
+	if s.servedSince == 0 && now >= s.calmSince+assumedOutage && hasRecovered(s.calmSince) {
+		s.servedSince = now
+	}
+	s.changes++
+	inj.Happened(nemesis.Write, now)
 }
 
 // SetRecoveryTime sets how long the store may take to serve again after a scene.

@@ -16,6 +16,7 @@ import (
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // Recorded holds the operations and faults of a run in a form that can be replayed and shrunk. Times are
@@ -60,7 +61,7 @@ func Read(dir harness.Dir) (Recorded, error) {
 		return Recorded{}, errors.New("the run has no clients")
 	}
 	r := newRecorded(t, h, applied, checker.CoreOf(result.Checks.Evidence))
-	if len(r.Operations) == 0 {
+	if len(r.Operations) == 0 && !t.WorkloadProgram {
 		return Recorded{}, errors.New("the run has no operations")
 	}
 	return r, nil
@@ -73,6 +74,9 @@ func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, co
 	end := mainPhaseEnd(t, h.Ops, applied)
 	r := Recorded{Test: verbatimSettings(t), Violation: Violation{At: end}}
 	r.Test.Time = harness.Duration(end)
+	if failedAt := time.Duration(t.ProgramOutcome.FailedAt); failedAt > 0 {
+		r.Violation.At = min(end, failedAt)
+	}
 	client := func(op history.Op) int { return int(op.Process) % t.Clients }
 	if core != nil {
 		r.Violation = Violation{Key: core.Key, At: core.Culprit.End}
@@ -146,6 +150,9 @@ func mainPhaseEnd(t harness.Test, ops []history.Op, applied nemesis.Schedule) ti
 	for _, op := range ops {
 		lastOp = max(lastOp, op.Start)
 	}
+	if program := t.ProgramOutcome; t.WorkloadProgram { // its requests are not in the history
+		lastOp = max(lastOp, time.Duration(cmp.Or(program.FailedAt, t.Time)))
+	}
 	return max(lastFault, min(time.Duration(t.Time), lastOp+coolDown))
 }
 
@@ -190,11 +197,15 @@ func verbatimSettings(t harness.Test) harness.Test {
 
 // String describes the size of the run.
 func (r Recorded) String() string {
+	faults := fmt.Sprintf("%s in %v", textfmt.Count(len(r.Faults), "fault"), time.Duration(r.Test.Time).Round(100*time.Millisecond))
+	if r.Test.Workload == workloads.Program().Name {
+		return "the workload program and " + faults
+	}
+
 	clients := map[int]bool{}
 	for _, op := range r.Operations {
 		clients[op.Client] = true
 	}
-	return fmt.Sprintf("%s of %s and %s in %v",
-		textfmt.Count(len(r.Operations), "operation"), textfmt.Count(len(clients), "client"),
-		textfmt.Count(len(r.Faults), "fault"), time.Duration(r.Test.Time).Round(100*time.Millisecond))
+	return fmt.Sprintf("%s of %s and %s",
+		textfmt.Count(len(r.Operations), "operation"), textfmt.Count(len(clients), "client"), faults)
 }

@@ -78,7 +78,8 @@ func (s *shrinker) trySmallest(reduce func(Recorded, int) Recorded) {
 // try replaces the best run with the candidate if the candidate is smaller and still fails. It reports whether it
 // replaced the run.
 func (s *shrinker) try(candidate Recorded) bool {
-	if s.err != nil || candidate.size() >= s.best.size() || len(candidate.Operations) == 0 {
+	lostAllOperations := len(candidate.Operations) == 0 && len(s.best.Operations) > 0
+	if s.err != nil || candidate.size() >= s.best.size() || lostAllOperations {
 		return false
 	}
 	var stillFails bool

@@ -4,6 +4,8 @@
 // object per line. The SDK empties that file whenever the node's process starts. A [Collector] therefore
 // copies new assertions to the run directory, both periodically and before each restart. The [Check] function
 // reads only those copies.
+//
+// A [Tally] takes the same assertions from client programs and workload programs.
 package assertions
 
 import (
@@ -83,7 +85,10 @@ func parse(line []byte) (assertion, bool) {
 	var message struct {
 		Assertion *assertion `json:"antithesis_assert"`
 	}
-	if err := json.Unmarshal(quoteNonFinite(line), &message); err != nil {
+	if !json.Valid(line) {
+		line = quoteNonFinite(line)
+	}
+	if err := json.Unmarshal(line, &message); err != nil {
 		return assertion{unreadable: true}, bytes.HasSuffix(line, []byte("\n"))
 	}
 	if message.Assertion == nil || message.Assertion.ID == cgoWarning {
@@ -115,7 +120,15 @@ func (a assertion) String() string {
 	if a.Location.File == "" {
 		return text
 	}
-	return fmt.Sprintf("%s (%s:%d)", text, a.Location.File, a.Location.Line)
+	return fmt.Sprintf("%s (%s)", text, a.place())
+}
+
+// place returns the assertion's file and line, or "" if they are unknown.
+func (a assertion) place() string {
+	if a.Location.File == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", a.Location.File, a.Location.Line)
 }
 
 // Failed is the kind of the verdict on a failed assertion.

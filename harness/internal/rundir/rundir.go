@@ -204,7 +204,8 @@ func (d Dir) LinkedFiles() (names []string) {
 
 // EvidenceFiles returns the existing files in which to look for the cause of a failure, as relative paths with slashes.
 func (d Dir) EvidenceFiles() (names []string) {
-	for _, pattern := range []string{filepath.Base(d.TimelineLog()), "nodes/*.log", "clients.log", nodedata.Readme} {
+	patterns := []string{filepath.Base(d.TimelineLog()), "nodes/*.log", "clients.log", "workload.log", nodedata.Readme}
+	for _, pattern := range patterns {
 		found, _ := fs.Glob(os.DirFS(string(d)), pattern) // the patterns are valid
 		names = append(names, found...)
 	}

@@ -44,9 +44,12 @@ func (d *Description) Needs(processes bool) (programs, files []string) {
 			}
 		}
 	}
-	if d.Program != nil && !d.HasProgramPackage() {
-		program(d.Program.Run[0].text)
-		for _, arg := range d.Program.Run[1:] {
+	for _, p := range d.userPrograms() {
+		if p.isBuilt() {
+			continue
+		}
+		program(p.Run[0].text)
+		for _, arg := range p.Run[1:] {
 			files = append(files, arg.text)
 		}
 	}

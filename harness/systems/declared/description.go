@@ -35,6 +35,7 @@ type Description struct {
 	Clients   Clients          `yaml:"clients" doc:"what all operations have in common"`
 	Objects   Ordered[Object]  `yaml:"objects" doc:"the clients' operations: by kind of object (register, set, ...), then by function (read, write, ...)"`
 	Program   *Program         `yaml:"program" doc:"a client program that speaks one JSON object per line, instead of operations"`
+	Workload  *Program         `yaml:"workload" doc:"a workload program, which sends requests of its own and asserts their results, beside Senkei's clients or instead of them"`
 	Faults    Ordered[Fault]   `yaml:"faults" doc:"faults of your own by name, for --nemesis and schedules; one replaces a built-in fault of the same name"`
 	Logs      Logs             `yaml:"logs" doc:"checks on the nodes' own output that can fail a run"`
 

@@ -116,6 +116,9 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 	if fieldNode(body, "choices") != nil {
 		base.Choices = nil
 	}
+	if d.Workload != nil && fieldNode(body, "objects") != nil && len(d.Objects) == 0 { // the program is to run alone
+		base.Objects = nil
+	}
 	d.inherit(base)
 	return d.settleChoices(vars, fixed)
 }
@@ -132,7 +135,8 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //   - The note of the promise, if d sets any part of "promise".
 //   - The promises about revisions, watches and compaction, if d has its own registers or a program, which may report
 //     other revisions.
-//   - The promise about compaction, if d has its own maintenance, or does not start the base's processes.
+//   - The promise about compaction, if d has its own maintenance or a workload program, or does not start the base's
+//     processes.
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 //   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
 //   - Maintenance with an undo, if d has "clients" or "ready". Only the base's rules know the answers while it lasts.
@@ -162,7 +166,7 @@ func (d *Description) inherit(base *Description) {
 	base.Choices = slices.DeleteFunc(base.Choices, func(c Entry[[]Word]) bool {
 		return hasOtherProcesses || slices.Contains(d.Vars.names(), c.Name.text)
 	})
-	if hasOtherProcesses || len(d.Maintenance) > 0 {
+	if hasOtherProcesses || len(d.Maintenance) > 0 || d.Workload != nil {
 		base.Promise.Compaction = Word{}
 	}
 	fillUnset(&d.Promise, &base.Promise)

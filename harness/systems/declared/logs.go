@@ -21,6 +21,12 @@ type Logs struct {
 	Antithesis Text      `yaml:"antithesis" doc:"the file to which the Antithesis SDK writes a node's assertions, as a template; one that fails fails the run"`
 }
 
+// forbids reports whether a line of output fails the run.
+func (l Logs) forbids(line string) bool {
+	matches := func(p Pattern) bool { return p.MatchString(line) }
+	return slices.ContainsFunc(l.Fail, matches) && !slices.ContainsFunc(l.Allow, matches)
+}
+
 // assertionsVariable is the environment variable that tells the Antithesis SDK which file to write to, when the SDK
 // runs outside Antithesis.
 const assertionsVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"

@@ -22,7 +22,8 @@ type Package struct {
 	Tags      string // build tags, separated by commas
 }
 
-// Packages returns the package of each process that names one, and then that of the client program.
+// Packages returns the package of each process that names one, and then those of the client program and the
+// workload program.
 func (d *Description) Packages() []Package {
 	return d.packages(func(string, *Process) bool { return true })
 }
@@ -35,8 +36,8 @@ func (d *Description) PackagesToBuild(o Options) []Package {
 
 func (d *Description) packages(wanted func(name string, p *Process) bool) []Package {
 	processes := d.allProcesses()
-	if d.HasProgramPackage() {
-		processes = append(slices.Clip(processes), d.Program.asProcess())
+	for _, p := range d.userPrograms() {
+		processes = append(slices.Clip(processes), p.asProcess())
 	}
 
 	var all []Package
@@ -98,7 +99,7 @@ func (d *Description) checkPackages() error {
 	return nil
 }
 
-// CheckVirtual returns an error if the store cannot run on virtual time. All its processes and its client program must
+// CheckVirtual returns an error if the store cannot run on virtual time. All its processes and its programs must
 // be Go packages, and no request may be a command.
 func (d *Description) CheckVirtual() error {
 	if len(d.allProcesses()) == 0 {
@@ -113,6 +114,10 @@ func (d *Description) CheckVirtual() error {
 	if d.Program != nil && !d.HasProgramPackage() {
 		return errors.New("only a client program in Go can be simulated: in program, replace run with its package, " +
 			"such as package: ./client. senkei system new writes such a program")
+	}
+	if d.Workload != nil && !d.workloadProgram().isBuilt() {
+		return errors.New("only a workload program in Go can be simulated: in workload, replace run with its package, " +
+			"such as package: ./load")
 	}
 	if hasCommand(reflect.ValueOf(d)) {
 		return errors.New("a command cannot be simulated: replace it with a request, such as http")

@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/logline"
 )
 
 // This file exchanges lines with a running client program, wherever it runs, and says who is to blame if no answer
@@ -25,33 +23,27 @@ const (
 
 // programInstance is a running client program.
 type programInstance struct {
-	process  ProgramProcess
+	runningProgram
 	answers  chan []byte // lines from stdout; closed when the output ends
-	stderr   *stderrWriter
-	requests int   // number of requests sent
-	readErr  error // why the output could not be read to its end; valid once answers is closed
+	requests int         // number of requests sent
+	readErr  error       // why the output could not be read to its end; valid once answers is closed
 }
 
 // startProgram starts a client program for a node.
 func (s *System) startProgram(at cluster.Node) (*programInstance, error) {
 	s.readiness.reportProgramStart()
-	command, err := s.programCommand(at)
+	command, err := s.programCommand(s.d.clientProgram(), at)
 	if err != nil {
 		return nil, err
 	}
 
-	stderr := &stderrWriter{log: &s.stderr, secrets: s.d.secrets.Redactor}
-	command.Stderr = stderr
-	start := s.o.StartProgram
-	if start == nil {
-		start = startLocalProgram
-	}
-	process, err := start(command)
+	command.isClient = true
+	program, err := s.launchProgram(command, &s.stderr)
 	if err != nil {
 		return nil, err
 	}
 
-	p := &programInstance{process: process, answers: make(chan []byte, 1), stderr: stderr}
+	p := &programInstance{runningProgram: program, answers: make(chan []byte, 1)}
 	go p.forwardLines()
 	return p, nil
 }
@@ -125,12 +117,7 @@ func (p *programInstance) exitError(when string) error {
 		return programFailure{fmt.Errorf("the client program wrote a line of more than %d MiB", maxResponseBytes>>20)}
 	}
 
-	said := strings.TrimSpace(p.stderr.tail.String())
-	if said == "" {
-		return programFailure{errors.New("the client program ended " + when)}
-	}
-	_, line := logline.Fatal(strings.Split(said, "\n"))
-	return programFailure{fmt.Errorf("the client program ended %s, and said: %s", when, truncate(strings.TrimSpace(line)))}
+	return programFailure{errors.New("the client program ended " + when + p.lastWords())}
 }
 
 // silenceError returns the error of an operation that the program has not answered in time. timeout is the error of
@@ -153,10 +140,9 @@ func (p *programInstance) silenceError(timeout error) error {
 
 // kill kills the program and waits for it. It is idempotent. The result is that of [ProgramProcess.Kill].
 func (p *programInstance) kill() (reason string) {
-	reason = p.process.Kill()
+	reason = p.end()
 	for range p.answers { // drain, so that the reader can exit
 	}
-	p.stderr.flush()
 	return reason
 }
 

@@ -2,27 +2,33 @@ package declared
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"senkei/harness/internal/assertions"
 	"senkei/internal/base/child"
+	"senkei/internal/base/logline"
 )
 
-// This file defines the process of a client program (see program.go), and implements it on this machine. A simulation
-// has an implementation of its own.
+// This file defines the process of a client program or a workload program, and implements it on this machine. A
+// simulation has an implementation of its own.
 
-// ProgramCommand says how to start one instance of a client program.
+// ProgramCommand says how to start one instance of a client program, or a workload program.
 type ProgramCommand struct {
 	Path   string
 	Args   []string // without the program's name
 	Env    []string // in addition to the variables that the program inherits, if any
 	Dir    string
 	Stderr io.Writer
+
+	isClient bool // false for a workload program
 }
 
 // ProgramProcess is the process of a client program.
@@ -41,6 +47,57 @@ type ProgramProcess interface {
 	Kill() (reason string)
 }
 
+// checkedProcess is a [ProgramProcess] that can report more than its output. Senkei's own implementations do.
+type checkedProcess interface {
+	// AssertionFile returns the real path of the file that ANTITHESIS_SDK_LOCAL_OUTPUT names for the program. Each
+	// process has its own, because some SDKs empty it when they start.
+	AssertionFile() string
+	// Wait waits for the program's end, and returns an error unless it exited with status 0.
+	Wait() error
+}
+
+// runningProgram is a program's process, with the readers of its standard error and its checks.
+type runningProgram struct {
+	process  ProgramProcess
+	stderr   *stderrWriter
+	reporter *assertions.Reporter
+}
+
+// launchProgram starts a program, here or in the simulation. Its standard error goes to log.
+func (s *System) launchProgram(c ProgramCommand, log *stderrLog) (runningProgram, error) {
+	stderr := &stderrWriter{log: log, secrets: s.d.secrets.Redactor}
+	reporter := s.checks.NewReporter(c.isClient, stderr)
+	c.Stderr = reporter.NewStream()
+
+	start := s.o.StartProgram
+	if start == nil {
+		start = startLocalProgram
+	}
+	process, err := start(c)
+	if p, ok := process.(checkedProcess); ok && err == nil {
+		reporter.Follow(p.AssertionFile())
+	}
+	return runningProgram{process, stderr, reporter}, err
+}
+
+// end kills the program, and takes in the rest of its output. The result is that of [ProgramProcess.Kill].
+func (p runningProgram) end() (reason string) {
+	reason = p.process.Kill()
+	p.reporter.Close()
+	p.stderr.flush()
+	return reason
+}
+
+// lastWords quotes the line that explains the program's end, as ", and said: ...". It returns "" if there is none.
+func (p runningProgram) lastWords() string {
+	said := strings.TrimSpace(p.stderr.tail.String())
+	if said == "" {
+		return ""
+	}
+	_, line := logline.Fatal(strings.Split(said, "\n"))
+	return ", and said: " + truncate(strings.TrimSpace(line))
+}
+
 // SilenceCause says why a client program does not answer.
 type SilenceCause int
 
@@ -53,11 +110,13 @@ const (
 	ProgramHangs
 )
 
-// localProgram is a client program that runs on this machine.
+// localProgram is a program that runs on this machine.
 type localProgram struct {
 	process *child.Process
 	in      *os.File
 	peek    *os.File // the read end of the standard input; nil once the program has begun to read
+
+	assertionFile string
 }
 
 func startLocalProgram(c ProgramCommand) (ProgramProcess, error) {
@@ -66,15 +125,20 @@ func startLocalProgram(c ProgramCommand) (ProgramProcess, error) {
 		return nil, err
 	}
 
+	p := &localProgram{in: in, peek: peek}
+	p.assertionFile = filepath.Join(os.TempDir(), "senkei-assertions-"+rand.Text())
+
 	cmd := exec.Command(c.Path, c.Args...)
 	cmd.Dir = c.Dir
-	cmd.Env = append(scrubEnvironment(os.Environ()), c.Env...)
+	cmd.Env = slices.Concat(scrubEnvironment(os.Environ()), []string{assertionsVariable + "=" + p.assertionFile}, c.Env)
 	cmd.Stdin = peek
 
-	// Put one space into the program's stdin. When the space disappears from the pipe, the program has begun to read.
-	// The space does no harm, because JSON parsers ignore leading spaces.
-	p := &localProgram{in: in, peek: peek}
-	if _, err = in.Write([]byte(" ")); err == nil {
+	// Put one space into a client program's stdin. When the space disappears from the pipe, the program has begun to
+	// read. The space does no harm, because JSON parsers ignore leading spaces.
+	if c.isClient {
+		_, err = in.Write([]byte(" "))
+	}
+	if err == nil {
 		p.process, err = child.Start(context.Background(), cmd, c.Stderr)
 	}
 	if err != nil {
@@ -114,6 +178,15 @@ func (p *localProgram) Send(ctx context.Context, line []byte, _ string) error {
 func (p *localProgram) Stdout() io.Reader { return p.process.Stdout }
 
 func (*localProgram) Silence() (SilenceCause, string) { return CauseUnknown, "" }
+
+func (p *localProgram) AssertionFile() string { return p.assertionFile }
+
+func (p *localProgram) Wait() error {
+	if state, _ := p.process.Result(); !state.Success() {
+		return &exec.ExitError{ProcessState: state}
+	}
+	return nil
+}
 
 func (p *localProgram) Kill() string {
 	p.process.Kill()

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"senkei/harness/cluster"
+	"senkei/harness/internal/assertions"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -46,6 +47,7 @@ type System struct {
 	watches    watchPool
 	values     *valueMasker
 	stderr     stderrLog
+	checks     assertions.Tally
 	readiness  readinessReporter
 
 	pollConnections sync.Map // the idle connection for each pollKey; see Options.KeepPollConnections
@@ -75,6 +77,7 @@ func New(d *Description, o Options) cluster.System {
 		watches: watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
 		values:  newValueMasker(d.secrets.values),
 		stderr:  stderrLog{path: o.Said, remaining: maxStderrBytes},
+		checks:  assertions.Tally{IsForbidden: d.Logs.forbids, Mask: d.redact},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,

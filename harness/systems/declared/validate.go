@@ -16,7 +16,7 @@ import (
 func (d *Description) validate() error {
 	checks := []func() error{
 		d.checkFields, d.completeNodes, d.checkNames, d.checkNodePorts, d.loadTLS, d.loadProto, d.checkNodes, d.checkLeader,
-		d.checkObjects, d.checkTransactions, d.checkProgram, d.checkEndpoints, d.checkCompose,
+		d.checkObjects, d.checkTransactions, d.checkProgram, d.checkWorkload, d.checkEndpoints, d.checkCompose,
 		d.checkFaults, d.checkMaintenance, d.checkLogs, d.checkReplicas, d.checkPackages, d.parseDate,
 	}
 	for _, check := range checks {
@@ -283,13 +283,13 @@ func sampleStatements(q *Question, taken map[string]string) []string {
 }
 
 func (d *Description) checkProgram() error {
-	if len(d.Objects) == 0 && (d.Program == nil || len(d.Program.Objects) == 0) {
-		return d.System.errorf("nothing says what clients can do: add objects, or program")
+	if !d.HasObjects() && d.Workload == nil {
+		return d.System.errorf("nothing says what clients can do: add objects, program or workload")
 	}
 	if d.Program == nil {
 		return nil
 	}
-	if err := d.checkProgramCommand(); err != nil {
+	if err := d.checkProgramCommand(d.clientProgram()); err != nil {
 		return err
 	}
 	for _, o := range d.Program.Objects {

@@ -28,5 +28,6 @@ func FindNamed[T any](flag, wanted string, all []T, name func(T) string) (found 
 
 // FindWorkload returns the workload that a value of --workload names.
 func FindWorkload(name string) (workloads.Workload, error) {
-	return FindNamed("workload", name, workloads.All(), func(w workloads.Workload) string { return w.Name })
+	all := append(workloads.All(), workloads.Program())
+	return FindNamed("workload", name, all, func(w workloads.Workload) string { return w.Name })
 }

@@ -70,6 +70,8 @@ type RunStages struct {
 	Check func(ctx context.Context, r *Result, lim checker.Limits) (run, property checker.Verdict, err error)
 	// Write writes the run's files once r is complete. It should make its pages with [Render].
 	Write func(ctx context.Context, r *Result, lim checker.Limits) error
+	// MayBeEmpty is set if the verdict does not rest on the operations, so that it needs none.
+	MayBeEmpty bool
 }
 
 // Result is the outcome of a check. The caller must close it.
@@ -257,7 +259,7 @@ func (p plan) judgeRun(ctx context.Context, r *Result) error {
 		return judge.ErrInterrupted
 	}
 	r.Verdict, r.Counts, r.Duration = run, r.Ops.Evidence.Counts, r.Ops.Duration
-	if run.Status == checker.Valid { // otherwise one of the run's own checks has named the cause
+	if run.Status == checker.Valid && !p.Run.MayBeEmpty { // otherwise one of the run's own checks has named the cause
 		r.Verdict = r.Ops.Evidence.DowngradeIfVacuous(p.Property, run)
 	}
 	p.certify(ctx, r, p.Property, property)

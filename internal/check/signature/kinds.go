@@ -71,6 +71,9 @@ var wordsByKind = map[checker.Kind]words{
 	"no-service":           {"service", NoService},
 	"read-only":            {"writes after the faults", "the store never accepted another write"},
 
+	// The user's programs.
+	"failed-program-assertion": {"workload", FailedAssertion + ": {}"},
+
 	// The evidence after the faults.
 	"key-unreadable":           {"recovery", "a key cannot be read"},
 	"operation-without-effect": {"recovery", "no {} has an effect"},

@@ -108,7 +108,7 @@ func (s *Set) buildPackages(ctx context.Context, packages []declared.Package, sy
 	maps.Copy(programs, sys.Executables.Programs)
 	for _, p := range packages {
 		on := on
-		if p.Process == declared.ClientProgram { // it runs here, even if the nodes run in containers
+		if declared.IsClientSide(p.Process) { // it runs here, even if the nodes run in containers
 			on = Host
 		}
 		path, err := s.tempFile(on.FileName(p.Process))

@@ -61,7 +61,7 @@ func (s Spec) derive() Spec {
 	return s
 }
 
-// WithSeed returns s with another seed. The faults stay as they were planned.
+// WithSeed returns s with another seed. The faults stay as they were planned, and a workload program keeps its seed.
 func (s Spec) WithSeed(seed uint64) Spec {
 	s = s.derive()
 	s.Test.Seed = seed

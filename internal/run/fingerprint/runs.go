@@ -80,7 +80,7 @@ func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
 	}
 	if systems.IsDescriptionFile(name) {
 		inputs.AddScript(name)
-		if text, _ := os.ReadFile(name); system.Description.Program != nil ||
+		if text, _ := os.ReadFile(name); system.Description.Program != nil || system.HasWorkloadProgram() ||
 			strings.Contains(string(text), ".Folder") {
 			inputs.AddTree(filepath.Dir(name), IsSource)
 		}

@@ -79,15 +79,15 @@ func (w *serviceWatch) takeStartup() []string {
 func (w *serviceWatch) Snapshot(s harness.Snapshot) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if s.Counts.OK == 0 {
+	if s.Counts.OK == 0 && !s.OnlyProgram {
 		return
 	}
 
 	w.service.violated = s.Violations > 0
-	if w.succeeded == 0 {
+	if w.service.servedAt.IsZero() {
 		w.service.startTime, w.lap = time.Since(w.began), s
 	}
-	if s.Counts.OK > w.succeeded {
+	if s.Counts.OK > w.succeeded || s.OnlyProgram { // only the program knows of its successes
 		w.succeeded, w.service.servedAt = s.Counts.OK, time.Now()
 	}
 

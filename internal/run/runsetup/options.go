@@ -76,6 +76,9 @@ func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 			return sys, usage.Errorf("%s: %w", o.System, err)
 		}
 	}
+	if sys.HasOnlyProgram() && o.Workload == workloads.Register().Name { // the default
+		o.Workload = workloads.Program().Name
+	}
 	if o.Runtime == harness.Simulated && (o.WholeProgram || !sys.IsReference()) {
 		o.Runtime = harness.Virtual
 	}

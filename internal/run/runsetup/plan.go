@@ -150,6 +150,12 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.AtomicWatches = t.AtomicWatches || d.Promise.Watches.String() == "atomic"
 		t.CompactsOnRequest = t.CompactsOnRequest || d.Promise.Compaction.String() == "on-request"
 	}
+	if sys.HasWorkloadProgram() {
+		t.ProgramSeed = t.Seed
+	}
+	if t.Workload == workloads.Program().Name { // only Senkei's clients show whether the store serves
+		t.MajorityServes = false
+	}
 	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
 		t.Nodes = sys.Nodes(o.NodeCount)
 	}
@@ -279,6 +285,11 @@ func (f *ScheduleText) Parse(
 	possible := func(step nemesis.Step) error {
 		if err := (nemesis.Schedule{step}).Offered(offers); err != nil {
 			return fmt.Errorf("on %s, %w", cmdline.RuntimeName(t.Runtime), err)
+		}
+		for _, e := range step.Expect {
+			if t.Workload == workloads.Program().Name && e.Of != nemesis.ExpectLeader {
+				return fmt.Errorf("only Senkei's clients can test %q, and this run has only a workload program", e)
+			}
 		}
 		roles := t.Roles.For(t.Nodes)
 		if unknown := offers.Lacks(cluster.CanTellStatus); unknown != nil && step.NeedsLeader(roles) {

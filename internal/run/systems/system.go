@@ -104,7 +104,7 @@ func (s System) PackagesToBuild(runtime string) []declared.Package {
 		Binaries: s.Executables.Programs, Processes: runtime == "local" || s.Executables.Pack,
 	})
 	if s.Layout != nil { // the services replace the processes
-		return slices.DeleteFunc(packages, func(p declared.Package) bool { return p.Process != declared.ClientProgram })
+		return slices.DeleteFunc(packages, func(p declared.Package) bool { return !declared.IsClientSide(p.Process) })
 	}
 	return packages
 }
@@ -164,7 +164,16 @@ func FaultKinds(all ...System) nemesis.Table {
 }
 
 // IsResizable reports whether the system can have any number of nodes, because its description does not name them.
-func (s System) IsResizable() bool { return len(s.Roles().Nodes()) == 0 }
+// The assertions of a workload program were written for the described cluster, and need not hold for another.
+func (s System) IsResizable() bool { return len(s.Roles().Nodes()) == 0 && !s.HasWorkloadProgram() }
+
+// HasWorkloadProgram reports whether the system's description names a workload program.
+func (s System) HasWorkloadProgram() bool {
+	return s.Description != nil && s.Description.Workload != nil
+}
+
+// HasOnlyProgram reports whether [workloads.Program] is the only workload that the system supports.
+func (s System) HasOnlyProgram() bool { return s.HasWorkloadProgram() && !s.Description.HasObjects() }
 
 // MissingOptionalFuncs returns the kinds of operation that the system does not support, but that the workload
 // w can do without.
@@ -193,6 +202,10 @@ func (s System) SupportedExtras(w workloads.Workload) (extras []history.Func) {
 // CheckSupports returns a usage error if the workload requires a kind of operation that the system does not
 // support.
 func (s System) CheckSupports(w workloads.Workload) error {
+	if w.Name == workloads.Program().Name && !s.HasWorkloadProgram() {
+		return usage.Errorf("--workload %s: %s names no workload program; see `senkei help workload-programs`", w.Name, s.Name)
+	}
+
 	can := append(s.Unconfigured("").Functions(w.Object), s.MissingOptionalFuncs(w)...)
 	for _, f := range w.Functions {
 		if !slices.Contains(can, f) {
@@ -206,6 +219,10 @@ func (s System) CheckSupports(w workloads.Workload) error {
 // SupportedWorkloads returns the workloads that pass [System.CheckSupports], in the order of workloads.All. It
 // leaves out those with deletes if the store promises sequential or causal consistency, whose checks cannot decide them.
 func (s System) SupportedWorkloads() []workloads.Workload {
+	if s.HasOnlyProgram() {
+		return []workloads.Workload{workloads.Program()}
+	}
+
 	promised := ""
 	if s.Description != nil {
 		promised = s.Description.Promise.Consistency.String()
@@ -222,8 +239,10 @@ func (s System) ParsePrograms(flag string, named []string) (map[string]string, e
 	processes := []string{s.Name}
 	if s.Description != nil {
 		processes = s.Description.Programs()
-		if s.Description.HasProgramPackage() && flag == "--binary" {
-			processes = append(processes, declared.ClientProgram)
+		for _, p := range s.Description.Packages() {
+			if declared.IsClientSide(p.Process) && flag == "--binary" {
+				processes = append(processes, p.Process)
+			}
 		}
 	}
 	all := map[string]string{}

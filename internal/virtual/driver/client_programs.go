@@ -13,18 +13,33 @@ import (
 	"senkei/internal/virtual/world"
 )
 
-// startClientProgram starts a client program in the simulated world; see declared.Options.StartProgram.
+// startClientProgram starts a client program or a workload program in the simulated world; see
+// declared.Options.StartProgram.
 func (r *runtime) startClientProgram(c declared.ProgramCommand) (declared.ProgramProcess, error) {
+	r.programsStarted++
+	assertionFile := fmt.Sprint(world.AssertionFile, ".", r.programsStarted)
+	c.Env = append(c.Env, "ANTITHESIS_SDK_LOCAL_OUTPUT="+assertionFile)
+
 	args := append([]string{filepath.Base(c.Path)}, c.Args...)
 	p, err := r.cluster.world.StartClientProgram(world.Command{Path: c.Path, Args: args, Env: c.Env, Dir: c.Dir}, c.Stderr)
 	if err != nil {
 		return nil, err
 	}
-	return clientProgram{p}, nil
+	return clientProgram{p, filepath.Join(r.cluster.world.Client().Dir(), "..", assertionFile)}, nil // see abi.TempDirs
 }
 
 // clientProgram implements declared.ProgramProcess.
-type clientProgram struct{ *world.ClientProgram }
+type clientProgram struct {
+	*world.ClientProgram
+	assertionFile string
+}
+
+func (p clientProgram) AssertionFile() string { return p.assertionFile }
+
+func (p clientProgram) Wait() error {
+	<-p.Done()
+	return p.Err()
+}
 
 func (p clientProgram) Stdout() io.Reader { return p.ClientProgram }
 

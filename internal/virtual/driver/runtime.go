@@ -35,6 +35,8 @@ type runtime struct {
 
 	cluster *simulatedCluster // nil until Start has made the world
 	stacks  string            // see job.Outcome.Stacks
+
+	programsStarted int // on the clients' host
 }
 
 func (*runtime) Name() string { return harness.Virtual }

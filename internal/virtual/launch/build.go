@@ -127,7 +127,7 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
 			Flags: flags,
 		}
-		if b.Coverage != nil && p.Process != declared.ClientProgram {
+		if b.Coverage != nil && !declared.IsClientSide(p.Process) {
 			coverFlags, err := b.Coverage.BuildFlags(ctx, t.Dir, t.Package, t.Tags)
 			if err != nil {
 				return err

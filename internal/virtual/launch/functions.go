@@ -146,7 +146,7 @@ func readStoreFunctions(dir string) ([]string, error) {
 
 	var all []string
 	for _, p := range programs {
-		if p.Name() == declared.ClientProgram {
+		if declared.IsClientSide(p.Name()) {
 			continue
 		}
 		symbols, err := readFunctionNames(filepath.Join(dir, p.Name()))

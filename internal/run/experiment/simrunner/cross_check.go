@@ -147,7 +147,7 @@ func (s *Runner) compare(ctx context.Context, r *experiment.Run, plain experimen
 	switch result := check.Result; {
 	case result.NodeFailed():
 		return realNodeFailsToo
-	case result.Counts.OK == 0:
+	case result.Counts.OK == 0 && len(result.Assertions) == 0:
 		return notCompared(errors.New("they served no operation"))
 	case len(result.Faults) == 0 && len(plain.Faults) > 0:
 		return notCompared(errors.New("no fault reached them"))

@@ -1,0 +1,281 @@
+package assertions
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"senkei/harness/cluster"
+	"senkei/internal/base/textfmt"
+)
+
+// This file reads the checks of the user's programs on the clients' side. They report in the same two ways as nodes, by
+// assertions and by forbidden lines. A program without the SDK may also print its assertions.
+
+const (
+	// lineBytesMax bounds a line. A longer one is read in pieces, so an assertion in it is unreadable.
+	lineBytesMax = 16 << 20
+	detailsRunes = 600
+	// messagesMax bounds the distinct assertions that are listed, in case a program puts values into its messages.
+	messagesMax = 1000
+)
+
+// Tally adds up the checks of a run's programs. It and its reporters may be used from any goroutine.
+type Tally struct {
+	IsForbidden func(line string) bool
+	Mask        func(text string) string // hides secrets
+
+	mu      sync.Mutex
+	open    []*Reporter     // those with a file
+	held    map[string]bool // whether each assertion of the workload program ever held, by message
+	failure *cluster.FailedCheck
+	doubt   string
+}
+
+// Checks reads the programs' files, and returns all that has been reported so far.
+func (t *Tally) Checks() cluster.ProgramChecks {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range t.open {
+		r.readFile()
+	}
+
+	checks := cluster.ProgramChecks{Failure: t.failure, Doubt: t.doubt}
+	for _, message := range slices.Sorted(maps.Keys(t.held)) {
+		if t.held[message] {
+			checks.Held = append(checks.Held, message)
+		} else {
+			checks.NeverHeld = append(checks.NeverHeld, message)
+		}
+	}
+	return checks
+}
+
+// Reporter reads the checks of one process.
+type Reporter struct {
+	tally    *Tally // its mutex guards the other fields
+	isClient bool
+	log      io.Writer
+
+	streams []*lineWriter
+	file    lineWriter
+	path    string
+	offset  int64 // in the file, up to which it has been read
+
+	isCrashing bool // the process has begun to print a stack trace
+}
+
+// NewReporter returns the reporter for a process that is about to start. log receives the lines of the process's
+// output, apart from the assertions that did not fail.
+func (t *Tally) NewReporter(isClient bool, log io.Writer) *Reporter {
+	r := &Reporter{tally: t, isClient: isClient, log: log}
+	r.file.take = func(line []byte) { r.takeAssertion(line) }
+	return r
+}
+
+// NewStream returns a writer for one of the process's outputs.
+func (r *Reporter) NewStream() io.Writer {
+	r.tally.mu.Lock()
+	defer r.tally.mu.Unlock()
+	w := &lineWriter{take: r.takeOutput}
+	r.streams = append(r.streams, w)
+	return lockedWriter{&r.tally.mu, w}
+}
+
+// Follow names the file to which the process may append assertions.
+func (r *Reporter) Follow(path string) {
+	r.tally.mu.Lock()
+	defer r.tally.mu.Unlock()
+	r.path = path
+	r.tally.open = append(r.tally.open, r)
+}
+
+// Close reads the rest of the reports, and removes the file. The process must have ended. Close is idempotent.
+func (r *Reporter) Close() {
+	t := r.tally
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	r.readFile()
+	r.file.flush()
+	for _, w := range r.streams {
+		w.flush()
+	}
+
+	_ = os.Remove(r.path) // most programs never create it
+	r.path = ""
+	t.open = slices.DeleteFunc(t.open, func(other *Reporter) bool { return other == r })
+}
+
+// readFile takes in the new part of the file.
+func (r *Reporter) readFile() {
+	if err := r.copyNewBytes(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		r.noteDoubt(fmt.Sprintf("may have lost assertions: %v", err))
+	}
+}
+
+func (r *Reporter) copyNewBytes() error {
+	info, err := os.Stat(r.path)
+	switch {
+	case err != nil || info.Size() == r.offset:
+		return err
+	case info.Size() < r.offset:
+		r.offset = 0
+		return errors.New("it must only append to their file")
+	case info.Size()-r.offset > maxFileBytes:
+		return errors.New("it reports them faster than they can be read, so let it report each only once")
+	}
+
+	file, err := os.Open(r.path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	n, err := io.Copy(&r.file, io.NewSectionReader(file, r.offset, info.Size()-r.offset))
+	r.offset += n
+	return err
+}
+
+// crashStart matches the line with which Go, Python, Java or Rust begins to report a crash.
+var crashStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \(|Exception in thread |thread '.* panicked )`)
+
+// takeOutput takes in a line that the process has printed.
+func (r *Reporter) takeOutput(line []byte) {
+	if r.takeAssertion(line) {
+		return
+	}
+	_, _ = r.log.Write(line) // a lost line must not fail the run
+
+	text := strings.TrimRight(string(line), "\r\n")
+	r.isCrashing = r.isCrashing || crashStart.MatchString(text)
+	if !r.tally.IsForbidden(text) {
+		return
+	}
+
+	// A pattern such as "panic" is meant for the nodes. The program's own crash says nothing about them.
+	text = textfmt.Truncate(r.tally.Mask(text), detailsRunes)
+	if r.isCrashing {
+		r.noteDoubt(fmt.Sprintf("logged the forbidden line %s, which may be part of its own crash", textfmt.Quote(text)))
+		return
+	}
+
+	r.readFile() // an assertion there came first
+	r.fail(cluster.FailedCheck{Message: text})
+}
+
+// takeAssertion takes in a line if it has an assertion, and reports whether it has.
+func (r *Reporter) takeAssertion(line []byte) bool {
+	a, ok := parse(line)
+	if !ok {
+		return false
+	}
+	t := r.tally
+	message := textfmt.Truncate(t.Mask(cmp.Or(a.Message, a.ID, "without a message")), messageRunes)
+
+	switch {
+	case a.unreadable || !isComplete(a, line):
+		_, _ = r.log.Write(line)
+		r.noteDoubt("wrote an assertion that cannot be read, and it may have failed. " +
+			"It must be one line of JSON, with assert_type, hit and condition")
+	case a.failed():
+		_, _ = r.log.Write(line)
+		details := textfmt.Truncate(t.Mask(detailsOf(line)), detailsRunes)
+		r.fail(cluster.FailedCheck{Message: message, Place: t.Mask(a.place()), Details: details})
+	case !r.isClient && (a.Hit || a.MustHit):
+		if t.held == nil {
+			t.held = map[string]bool{}
+		}
+		if hasHeld, isListed := t.held[message]; isListed || len(t.held) < messagesMax {
+			t.held[message] = hasHeld || a.satisfied()
+		}
+	}
+	return true
+}
+
+// isComplete reports whether the assertion in a line has the fields that decide it. A program that writes its own JSON
+// may misspell one, and the zero value in its place would hide a failure or invent one.
+func isComplete(a assertion, line []byte) bool {
+	has := func(field string) bool { return bytes.Contains(line, []byte(`"`+field+`"`)) }
+	switch a.Type {
+	case "always", "sometimes":
+		return has("hit") && has("condition")
+	case "reachability":
+		return has("hit") && has("must_hit")
+	}
+	return false
+}
+
+// detailsOf returns the JSON that the program has attached to the assertion in a line, or "" if there is none.
+func detailsOf(line []byte) string {
+	var message struct {
+		Assertion struct{ Details json.RawMessage } `json:"antithesis_assert"`
+	}
+	_ = json.Unmarshal(quoteNonFinite(line), &message) // parse has decoded it
+
+	details := string(message.Assertion.Details)
+	if details == "null" || details == "{}" {
+		return ""
+	}
+	return details
+}
+
+func (r *Reporter) fail(check cluster.FailedCheck) {
+	check.ByClient = r.isClient
+	r.tally.failure = cmp.Or(r.tally.failure, &check)
+}
+
+func (r *Reporter) noteDoubt(predicate string) {
+	subject := "the workload program "
+	if r.isClient {
+		subject = "a client program "
+	}
+	r.tally.doubt = cmp.Or(r.tally.doubt, subject+predicate)
+}
+
+// lineWriter passes each line of a stream to take, with its newline.
+type lineWriter struct {
+	take    func(line []byte)
+	partial []byte
+}
+
+func (w *lineWriter) Write(data []byte) (int, error) {
+	for piece := range bytes.Lines(data) {
+		w.partial = append(w.partial, piece...)
+		if len(w.partial) > lineBytesMax {
+			w.partial = append(w.partial, '\n')
+		}
+		if bytes.HasSuffix(w.partial, []byte("\n")) {
+			w.flush()
+		}
+	}
+	return len(data), nil
+}
+
+// flush passes on the line so far.
+func (w *lineWriter) flush() {
+	if len(w.partial) > 0 {
+		w.take(bytes.TrimPrefix(w.partial, []byte("\ufeff"))) // some languages begin with a byte order mark
+		w.partial = w.partial[:0]
+	}
+}
+
+type lockedWriter struct {
+	mu *sync.Mutex
+	w  io.Writer
+}
+
+func (l lockedWriter) Write(data []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.w.Write(data)
+}

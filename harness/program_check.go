@@ -1,0 +1,126 @@
+package harness
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
+)
+
+// failedProgramCheck is the kind of the verdict on a failed assertion of a workload program or a client program.
+const failedProgramCheck checker.Kind = "failed-program-assertion"
+
+// neverHeldMax bounds the assertions that a warning names.
+const neverHeldMax = 3
+
+// programChecksHeld checks that no assertion of the user's programs failed, and that a workload program did its job.
+func programChecksHeld(r Recorded) (checker.Property, error) {
+	outcome := r.Test.ProgramOutcome
+	if !r.Test.WorkloadProgram && outcome.Failure == nil && outcome.Doubt == "" {
+		return nil, nil
+	}
+	return asProperty(programProperty{r.Test})
+}
+
+type programProperty struct{ test Test }
+
+func (programProperty) Name() string { return "workload assertions" }
+
+func (p programProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+	v := p.verdict(faults)
+	v.Property = p.Name()
+	return v
+}
+
+func (p programProperty) verdict(faults []history.Span) checker.Verdict {
+	outcome := p.test.ProgramOutcome
+	switch {
+	case outcome.Failure != nil:
+		return p.violation()
+	case outcome.Problem != "":
+		return unproved("%s", outcome.Problem)
+	case outcome.Doubt != "":
+		return unproved("%s", outcome.Doubt)
+	case outcome.ExitedAt == 0: // another check says why
+		return thinEvidence("the run ended before the workload program's last checks")
+	case len(outcome.Held) == 0:
+		return unproved("the workload program reported no check that held; `senkei help workload-programs` shows how to " +
+			"report one")
+	}
+
+	// Without a history, nothing else shows that the faults met any traffic.
+	if untested := p.untestedKinds(faults); p.test.hasOnlyProgram() && len(untested) > 0 {
+		return thinEvidence(fmt.Sprintf("no %s fault took effect before the workload program exited at %s", untested[0],
+			textfmt.Duration(time.Duration(outcome.ExitedAt))))
+	}
+
+	v := checker.Verdict{Status: checker.Valid}
+	v.Summary = textfmt.Count(len(outcome.Held), "assertion") + " of the workload program held"
+	switch {
+	case outcome.FinalAt == 0:
+		v.Reason = fmt.Sprintf("The workload program exited at %s, so it checked nothing after the store's recovery.",
+			textfmt.Duration(time.Duration(outcome.ExitedAt)))
+	case len(outcome.NeverHeld) > 0:
+		v.Reason = "These assertions of the workload program never came true: " +
+			textfmt.JoinClauses(outcome.NeverHeld, neverHeldMax) + "."
+	}
+	return v
+}
+
+func thinEvidence(reason string) checker.Verdict {
+	return checker.Verdict{Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: reason}
+}
+
+// untestedKinds returns the kinds of fault that the run owes, but that did not begin while the workload program ran.
+func (p programProperty) untestedKinds(faults []history.Span) []string {
+	untested := slices.Clone(p.test.Nemesis)
+	for _, fault := range faults {
+		if fault.Start >= time.Duration(p.test.ProgramOutcome.ExitedAt) {
+			continue
+		}
+		if p.test.owesNoKindOfFault() {
+			return nil
+		}
+		untested = slices.DeleteFunc(untested, func(kind string) bool { return kind == fault.Kind })
+	}
+	return untested
+}
+
+// violation returns the verdict on the first failed check. Later ones often follow from it, so they have no part in
+// the signature.
+func (p programProperty) violation() checker.Verdict {
+	failure := p.test.ProgramOutcome.Failure
+	program := "the workload program"
+	if failure.ByClient {
+		program = "a client program"
+	}
+
+	reason := fmt.Sprintf("At %s, this check failed: %s", textfmt.Duration(time.Duration(p.test.ProgramOutcome.FailedAt)),
+		textfmt.Quote(failure.Message))
+	if failure.Place != "" {
+		reason += " (" + failure.Place + ")"
+	}
+	if failure.Details != "" {
+		reason += ", with " + failure.Details
+	}
+
+	return checker.Verdict{
+		Status: checker.Invalid, Kind: failedProgramCheck, Subject: signature.Normalize(failure.Message, p.test.Nodes),
+		Summary: "an assertion of " + program + " failed", Reason: reason + ".",
+	}
+}
+
+// withClients leaves a check out of runs in which Senkei's clients do nothing.
+func withClients(build RunProperty) RunProperty {
+	return func(r Recorded) (checker.Property, error) {
+		if r.Test.hasOnlyProgram() {
+			return nil, nil
+		}
+		return build(r)
+	}
+}
