@@ -269,8 +269,8 @@ var (
 			return Terminate{anyTargets.Draw(t, kind)}
 		case "restart":
 			return Restart{
-				anyTargets.Draw(t, kind), rapid.SampledFrom(append(orders, "")).Draw(t, "order"),
-				rapid.SampledFrom(append(versions, "")).Draw(t, "version"),
+				Targets: anyTargets.Draw(t, kind), Order: rapid.SampledFrom(append(orders, "")).Draw(t, "order"),
+				Version: rapid.SampledFrom(append(versions, "")).Draw(t, "version"),
 			}
 		case "crash":
 			return Crash{

@@ -40,7 +40,7 @@ func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 	for _, kind := range append(mixedKinds, "crash", "burst") {
 		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
-	for _, s := range builtInScenes {
+	for _, s := range append(protocolScenes, recoveryScenes...) {
 		require.True(t, seen[s.storedName()], s.name)
 	}
 }

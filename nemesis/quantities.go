@@ -171,7 +171,7 @@ var fieldChoices = map[string][]string{
 	"targets": asStrings(AnySpec), "shape": asStrings(shapes), "direction": append(asStrings(directions), "both"),
 	"order": asStrings(orders), "version": asStrings(versions), "trouble": asStrings(diskModes), "part": asStrings(parts),
 	"distribution": asStrings(cluster.Distributions), "load": asStrings(loads), "call": asStrings(diskCalls),
-	"when": crashSides,
+	"when": crashSides, "addresses": asStrings(addressModes),
 }
 
 // choiceOf returns the value of a field that a word stands for, or "" if there is none.

@@ -3,6 +3,7 @@ package nemesis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"senkei/harness/cluster"
@@ -15,8 +16,19 @@ type Restart struct {
 	Targets Targets `yaml:"targets" json:"targets"`
 	Order   Order   `yaml:"order,omitempty" json:"order,omitempty"`
 	// Version selects the binary to restart with; empty keeps the current one.
-	Version cluster.Version `yaml:"version,omitempty" json:"version,omitempty"`
+	Version   cluster.Version `yaml:"version,omitempty" json:"version,omitempty"`
+	Addresses Addresses       `yaml:"addresses,omitempty" json:"addresses,omitempty"`
 }
+
+// Addresses says at which IP addresses the targets of a [Restart] return.
+type Addresses string
+
+const (
+	// KeepAddresses is the default.
+	KeepAddresses Addresses = "keep"
+	// SwapAddresses gives each target the address of another, as Docker does if containers start in another order.
+	SwapAddresses Addresses = "swap"
+)
 
 // Order says whether a [Restart] with several targets restarts them one after another or all at once.
 type Order string
@@ -29,9 +41,12 @@ const (
 )
 
 var (
-	orders   = []Order{Rolling, Together}
-	versions = []cluster.Version{cluster.New, cluster.Old}
+	orders       = []Order{Rolling, Together}
+	versions     = []cluster.Version{cluster.New, cluster.Old}
+	addressModes = []Addresses{KeepAddresses, SwapAddresses}
 )
+
+var errLoneSwap = errors.New("only nodes that are down together can swap their addresses: restart two or more at once")
 
 var restartKind = Describe[Restart](Kind{
 	Summary: "targets killed and started again, one after the other or all at once",
@@ -46,6 +61,8 @@ var restartKind = Describe[Restart](Kind{
 			joinNames(orders)},
 		{"version", "start them from the binary that --upgrade names, or from the first one again",
 			joinNames(versions)},
+		{"addresses", "whether the nodes of a compose file return at their own IP addresses (the default), or at each other's",
+			joinNames(addressModes)},
 	},
 	Draw: func(d *Draws) Fault { return Restart{Targets: d.Targets(), Order: orders[d.Rand.IntN(len(orders))]} },
 })
@@ -61,19 +78,29 @@ func (f Restart) String() string {
 	if f.Version != "" {
 		text += fmt.Sprintf(" in the %s version", f.Version)
 	}
+	if f.Addresses == SwapAddresses {
+		text += " at swapped addresses"
+	}
 	return text
 }
 
 func (f Restart) Bind(v View) (Fault, error) {
-	return bindTargets(&f, &f.Targets, Targets.Bind, v)
+	bound, err := bindTargets(&f, &f.Targets, Targets.Bind, v)
+	if err == nil && f.Addresses == SwapAddresses && len(HitBy(bound)) < 2 {
+		return Bound(f, errLoneSwap)
+	}
+	return bound, err
 }
 
-// Needs implements [Fault]. The cluster must be able to kill nodes and to inspect their processes. If
-// f.Version is set, it must also be able to upgrade nodes.
+// Needs implements [Fault]. The cluster must be able to kill nodes and to inspect their processes. Another version
+// and swapped addresses each need a further capability.
 func (f Restart) Needs() []cluster.Capability {
 	needs := []cluster.Capability{cluster.CanKill, cluster.CanInspect}
 	if f.Version != "" {
 		needs = append(needs, cluster.CanUpgrade)
+	}
+	if f.Addresses == SwapAddresses {
+		needs = append(needs, cluster.CanSwapAddresses)
 	}
 	return needs
 }
@@ -100,6 +127,11 @@ func (f Restart) Inject(ctx context.Context, c cluster.Cluster) error {
 		if f.Version != "" {
 			upgrade := func(u cluster.Upgrader) error { return u.Upgrade(ctx, f.Version, nodes...) }
 			if err := With(c, f.String(), upgrade); err != nil {
+				return err
+			}
+		}
+		if f.Addresses == SwapAddresses {
+			if err := Hit(ctx, c, f.String(), cluster.AddressSwapper.SwapAddresses, f.Targets); err != nil {
 				return err
 			}
 		}
@@ -165,5 +197,10 @@ func (f Restart) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 func (f Restart) Damage() Damage { return Damage{Nodes: f.Targets.Names, Momentary: true} }
 
 func (f Restart) Check() error {
-	return cmp.Or(checkOneOf("order", f.Order, orders), checkOneOf("version", f.Version, versions), f.Targets.Check())
+	if f.Addresses == SwapAddresses && f.Order == Rolling {
+		return errLoneSwap
+	}
+
+	return cmp.Or(checkOneOf("order", f.Order, orders), checkOneOf("version", f.Version, versions),
+		checkOneOf("addresses", f.Addresses, addressModes), f.Targets.Check())
 }

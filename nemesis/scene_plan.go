@@ -23,6 +23,8 @@ type scene struct {
 	kinds        []string // kinds of fault that the scene requires
 	optionalKind string   // a kind that it plays only if there are enough nodes
 	nodesMin     int      // 0 if the kinds of fault decide
+	// needs lists the capabilities that the scene requires beyond those of its kinds.
+	needs []cluster.Capability
 	// needsStatus is set if the scene waits for an event that only the nodes' status shows. The other scenes
 	// also work for a store that reports no leader, because the harness then guesses one.
 	needsStatus bool
@@ -87,6 +89,11 @@ func (s scene) lacks(p Profile) error {
 	}
 	if len(p.view().leaderNodes()) < s.nodesMin {
 		return fmt.Errorf("it needs at least %d nodes", s.nodesMin)
+	}
+	if p.Offers != nil {
+		if err := p.Offers.Lacks(s.needs...); err != nil {
+			return err
+		}
 	}
 	if s.needsStatus && p.Offers != nil && p.Offers.Lacks(cluster.CanTellStatus) != nil {
 		return errors.New("it needs to see leaders and their commits: give the description a line such as " +

@@ -51,3 +51,10 @@ func TestTheFirstPowerCutHitsAllNodes(t *testing.T) {
 		require.Equal(t, nodes(5), HitBy(s[0].Fault))
 	}
 }
+
+func TestOnlyNodesThatAreDownTogetherSwapAddresses(t *testing.T) {
+	require.ErrorIs(t, Restart{Targets: everyNode, Order: Rolling, Addresses: SwapAddresses}.Check(), errLoneSwap)
+
+	_, err := Restart{Targets: leader, Addresses: SwapAddresses}.Bind(View{Nodes: nodes(3), Leader: "n1"})
+	require.ErrorIs(t, err, errLoneSwap)
+}

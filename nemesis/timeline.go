@@ -244,7 +244,8 @@ func (o *occurrence) heal(active []*occurrence) (parts []*occurrence) {
 func (o *occurrence) spare(a *occurrence) {
 	d := o.draft
 	restart, _ := d.Fault.(Restart)
-	onlyStarts := a.draft.stopsProcess() && restart.Version == "" && len(d.Expect) == 0 && !d.wipes
+	isPlain := restart.Version == "" && restart.Addresses != SwapAddresses
+	onlyStarts := a.draft.stopsProcess() && isPlain && len(d.Expect) == 0 && !d.wipes
 	switch {
 	case d.targets.Spec == All:
 		o.dropped = o.dropped || onlyStarts && a.targets.Spec == All && restart.Order != Rolling

@@ -53,6 +53,13 @@ func TestComposeServicesAreTested(t *testing.T) {
 	require.NoError(t, os.WriteFile(in("schedule.yaml"), []byte(schedule), 0o644))
 	killLeader := []string{"--schedule", in("schedule.yaml"), "--time", "7s", "--rate", "200", "--reads", "0.9", "--verbose"}
 
+	// The partition's probes would notice if it did not follow the nodes to their new addresses.
+	schedule = `
+- {after: [write, 3s], for: 4s, fault: partition, shape: isolate, targets: [db_2]}
+- {after: step-1-holds, fault: restart, targets: all, addresses: swap}`
+	require.NoError(t, os.WriteFile(in("swap.yaml"), []byte(schedule), 0o644))
+	swap := []string{"--schedule", in("swap.yaml"), "--time", "9s", "--rate", "50", "--reads", "0.9", "--verbose"}
+
 	// Jobs matter only while the services start, so their tests need not depend on how soon a node is restarted.
 	noFaults := []string{"--nemesis", "none", "--time", "2s"}
 
@@ -61,6 +68,7 @@ func TestComposeServicesAreTested(t *testing.T) {
 		require.Equal(t, 0, code, output)
 		require.Contains(t, output, "Nodes: db_1:8000, db_2:8000 (a guess")
 		require.Contains(t, output, "Faults that hit the leader: 1 kill")
+		require.Contains(t, output, "Killed nodes keep their IP addresses")
 		require.NoDirExists(t, in("data"))
 		seed, err := os.ReadFile(in("seed/primary"))
 		require.NoError(t, err)
@@ -69,6 +77,16 @@ func TestComposeServicesAreTested(t *testing.T) {
 	t.Run("data in memory is lost", func(t *testing.T) {
 		code, output := run(t, "services: {db_1: {volumes: [{type: tmpfs, target: /data}]}}", killLeader...)
 		require.Equal(t, 1, code, output)
+	})
+	t.Run("a store that resolves names again survives swapped addresses", func(t *testing.T) {
+		code, output := run(t, "services: {}", swap...)
+		require.Equal(t, 0, code, output)
+		require.NotContains(t, output, "keep their IP addresses")
+	})
+	t.Run("a store that depends on its first address does not", func(t *testing.T) {
+		code, output := run(t, "services: {db_1: {environment: [PINNED=1]}, db_2: {environment: [PINNED=1]}}", swap...)
+		require.Equal(t, 1, code, output)
+		require.Contains(t, output, "this address is not a member")
 	})
 	t.Run("a failed job is named with its log", func(t *testing.T) {
 		_, output := run(t, "services: {init: {command: [fail]}}", noFaults...)
@@ -116,6 +134,29 @@ func TestComposeNeedsAStoreAndDocker(t *testing.T) {
 		code, _, stderr := senkei(append([]string{"run", "--store", t.TempDir()}, args...)...)
 		require.Equal(t, 254, code, stderr)
 		require.Contains(t, stderr, want)
+	}
+}
+
+func TestNodesThatAreKnownByAddressNeverSwap(t *testing.T) {
+	const fixed = `
+services: {db_1: {networks: {default: {ipv4_address: 10.9.0.11}}}}
+networks: {default: {ipam: {config: [{subnet: 10.9.0.0/24}]}}}`
+	description, err := os.ReadFile("testdata/compose/system.yaml")
+	require.NoError(t, err)
+	joining := string(description) + `form: [{for: others, http: 'POST /join/{{.Announced "client" .Other}}'}]`
+
+	for _, c := range []struct{ file, text, want string }{
+		{"compose.override.yaml", fixed, "ipv4_address"},
+		{"system.yaml", joining, ".Announced"},
+	} {
+		folder := t.TempDir()
+		require.NoError(t, os.CopyFS(folder, os.DirFS("testdata/compose")))
+		require.NoError(t, os.WriteFile(filepath.Join(folder, c.file), []byte(c.text), 0o644))
+
+		code, _, stderr := senkei("run", filepath.Join(folder, "system.yaml"), "--compose", folder, "--dry-run",
+			"--profile", "swap-all-addresses")
+		require.Equal(t, exitUsage, code, stderr)
+		require.Contains(t, stderr, c.want)
 	}
 }
 

@@ -42,6 +42,7 @@ const (
 	CanSlow          Capability = "processor limit" // Limiter, also for CanLimitMemory
 	CanLimitMemory   Capability = "memory limit"
 	CanUpgrade       Capability = "other version"    // Upgrader
+	CanSwapAddresses Capability = "other addresses"  // AddressSwapper
 	CanTroubleDisks  Capability = "disk"             // Disks
 	CanSwapDisks     Capability = "other disks"      // DiskSwapper
 	CanCrashAtCalls  Capability = "crash points"     // Crasher

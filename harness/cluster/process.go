@@ -29,6 +29,12 @@ type Upgrader interface {
 	Upgrade(ctx context.Context, to Version, nodes ...history.NodeID) error
 }
 
+// AddressSwapper makes stopped nodes swap their IP addresses. Their host names, their clients and their network faults
+// follow them. A node with a fixed address keeps it, and it is an error if that leaves fewer than two.
+type AddressSwapper interface {
+	SwapAddresses(ctx context.Context, nodes ...history.NodeID) error
+}
+
 // Limits caps the combined resources of a node's processes.
 type Limits struct {
 	CPU    int // percent of one processor; 0 is no limit

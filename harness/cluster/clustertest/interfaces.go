@@ -31,6 +31,7 @@ var interfaces = []struct {
 	{implements[cluster.Terminator], []cluster.Capability{cluster.CanTerminate}},
 	{implements[cluster.Limiter], []cluster.Capability{cluster.CanSlow, cluster.CanLimitMemory}},
 	{implements[cluster.Upgrader], []cluster.Capability{cluster.CanUpgrade}},
+	{implements[cluster.AddressSwapper], []cluster.Capability{cluster.CanSwapAddresses}},
 	{implements[cluster.Disks], []cluster.Capability{cluster.CanTroubleDisks}},
 	{implements[cluster.DiskSwapper], []cluster.Capability{cluster.CanSwapDisks}},
 	{implements[cluster.Crasher], []cluster.Capability{cluster.CanCrashAtCalls}},

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -48,9 +49,17 @@ func (n *node) openGates(dial func(ctx context.Context, address string) (net.Con
 	}
 
 	n.ports = cluster.Ports{}
-	addresses := n.addressesOn(n.ip.String())
 	for i, p := range n.described {
-		g, err := newGate(reserved[i], func(ctx context.Context) (net.Conn, error) { return dial(ctx, addresses[p.Name]) })
+		g, err := newGate(reserved[i], func(ctx context.Context) (net.Conn, error) {
+			targets := n.gateTargets.Load()
+			conn, err := dial(ctx, (*targets)[p.Name])
+
+			// A dial that outlasts a swap of addresses may have reached another node.
+			if err == nil && targets != n.gateTargets.Load() {
+				return nil, errors.Join(errors.New("the node has moved"), conn.Close())
+			}
+			return conn, err
+		})
 		if err != nil {
 			loopback.Release(reserved[i+1:])
 			return err

@@ -60,6 +60,8 @@ type Cluster struct {
 	dir   owner.Dir  // directory that holds the fault-injecting disks
 	disks live.Disks // nil if the nodes use ordinary volumes
 
+	// SwapAddresses locks addressMu and then rulesMu, so either guards the nodes' ip, agent and netStarted.
+	addressMu sync.RWMutex
 	rulesMu   sync.Mutex    // guards the rules of all nodes
 	linkTests atomic.Uint64 // number of link tests so far; provides session IDs
 	pins      atomic.Uint64 // number of images pinned so far

@@ -22,8 +22,8 @@ import (
 )
 
 // This file starts the net containers. Each node has one net container, which owns the node's network namespace and
-// runs the agent. The agent injects the network faults. A net container lives for the whole run, so the node keeps its
-// address and its network faults when the node's programs restart.
+// runs the agent. The agent injects the network faults. A net container outlives the node's programs, so the node keeps
+// its address and its network faults when they restart. Only addresses.go restarts a net container.
 
 // startNets starts the net containers of all nodes and helpers, and the relay. It waits until the nodes' agents answer,
 // and opens the gates for their clients.
@@ -130,19 +130,18 @@ func (c *Cluster) startNet(ctx context.Context, n *node, image, token string) er
 		return err
 	}
 	n.net = created.ID
+	n.agent = agent.Client{Token: token, HTTP: c.http}
+	return c.startAgent(ctx, n)
+}
+
+// startAgent starts the node's stopped net container, and records the addresses that the daemon gives it. They stay
+// fixed while that container runs.
+func (c *Cluster) startAgent(ctx context.Context, n *node) error {
 	if err := c.cli.ContainerStart(ctx, n.net, container.StartOptions{}); err != nil {
 		return err
 	}
-	if err := c.recordAddresses(ctx, n); err != nil {
-		return err
-	}
-	n.agent = agent.Client{Addr: addr(n.ip.String(), c.agentPort), Token: token, HTTP: c.http}
-	return nil
-}
 
-// recordAddresses stores the IP addresses of node n and of its gateway. They come from the container that owns the
-// node's network namespace, and stay fixed while that container runs.
-func (c *Cluster) recordAddresses(ctx context.Context, n *node) error {
+	n.netStarted = "" // this start is no failure
 	info, err := c.inspectNet(ctx, n)
 	if err != nil {
 		return err
@@ -157,6 +156,12 @@ func (c *Cluster) recordAddresses(ctx context.Context, n *node) error {
 	if err != nil {
 		return fmt.Errorf("its address: %w", err)
 	}
+	n.agent.Addr = addr(n.ip.String(), c.agentPort)
+	n.gateTargets.Store(new(n.addressesOn(n.ip.String())))
+	if n.clients.IsValid() {
+		return nil // the clients have not moved
+	}
+
 	// The gateway is the address of the network's bridge, so it is the source of direct connections from this machine.
 	n.clients, err = netip.ParseAddr(endpoint.Gateway)
 	if err != nil {

@@ -135,6 +135,9 @@ func (c *Cluster) TestLinks(
 	if err := c.checkLinks("test", links); err != nil {
 		return nil, err
 	}
+
+	c.addressMu.RLock()
+	defer c.addressMu.RUnlock()
 	return live.Gather(links, func(l cluster.Link) (result cluster.LinkResult, err error) {
 		from, to := c.nodes[l.From], c.nodes[l.To]
 		if t.Connect {

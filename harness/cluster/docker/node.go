@@ -35,6 +35,9 @@ type node struct {
 	gates    []*gate
 	agent    agent.Client
 
+	// gateTargets holds the addresses that the gates dial. It needs no lock, so that a swap holds up no client.
+	gateTargets atomic.Pointer[cluster.Ports]
+
 	described   []cluster.Port // as the system or the compose file asks for them
 	portNumbers map[string]int // container port numbers by name
 
@@ -100,7 +103,11 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 // The check runs inside the node's network namespace, where the node's agent dials the port. Dialling the
 // port's gate would prove nothing, because an open gate accepts a connection before it tries to reach the container.
 func (c *Cluster) listens(n *node) func(ctx context.Context, port string) error {
-	return func(ctx context.Context, port string) error { return n.agent.Listens(ctx, n.portNumbers[port]) }
+	return func(ctx context.Context, port string) error {
+		c.addressMu.RLock()
+		defer c.addressMu.RUnlock()
+		return n.agent.Listens(ctx, n.portNumbers[port])
+	}
 }
 
 // describeExit describes the program's exit, including its last log line. It also returns the start of that line.

@@ -139,18 +139,23 @@ func cgroupLimits(id string, pid int) (cluster.Limits, error) {
 	return l, nil
 }
 
-// networkIdentity returns a string that changes if the node's network is recreated or disconnected.
-//
-// The node's network namespace belongs to its net container, so the string holds that container's ID, start
-// time and IP address. It is an error if the container has stopped.
+// networkIdentity returns a string that changes if something other than Senkei disconnects the node or changes its
+// address. It is an error if the node's net container has stopped, or was restarted from outside.
 func (c *Cluster) networkIdentity(ctx context.Context, n *node) (string, error) {
+	c.addressMu.RLock()
+	defer c.addressMu.RUnlock()
 	info, err := c.inspectNet(ctx, n)
 	if err != nil {
 		return "", err
 	}
-	place := fmt.Sprintf("%.12s since %s", info.ID, info.State.StartedAt)
-	if joined := info.NetworkSettings.Networks[c.networkName()]; joined != nil && joined.EndpointID != "" {
-		return fmt.Sprintf("%s at %s", place, joined.IPAddress), nil
+
+	joined := info.NetworkSettings.Networks[c.networkName()]
+	switch {
+	case joined == nil || joined.EndpointID == "":
+		return fmt.Sprintf("%.12s cut off from its network", info.ID), nil
+	case joined.IPAddress != n.ip.String():
+		return fmt.Sprintf("%.12s at %s", info.ID, joined.IPAddress), nil
+	default:
+		return fmt.Sprintf("%.12s at its own address", info.ID), nil
 	}
-	return place + " cut off from its network", nil
 }

@@ -67,6 +67,7 @@ func (r *Runtime) Offers(sys cluster.System) cluster.Offers {
 	} {
 		o[can] = nil
 	}
+	o[cluster.CanSwapAddresses] = checkAddressSwaps(sys)
 	lacks, _ := daemonLacks() // Available reports a daemon that cannot be found
 	maps.Copy(o, lacks)
 	if cluster.SharesLocalhost(sys) {

@@ -30,6 +30,7 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 		}
 	}
 	o[cluster.CanReplace] = errors.New("a real node keeps its disk and its name for the whole run")
+	o[cluster.CanSwapAddresses] = errors.New("only the nodes of a compose file can swap their addresses")
 	o[cluster.CanSetClocks] = vdso.Available()
 	o[cluster.CanReadClocks] = o[cluster.CanSetClocks]
 	o[cluster.CanCutClients] = errors.New("clients dial local processes directly, with no proxy in between: " +

@@ -119,29 +119,29 @@ func (d *Description) CheckVirtual() error {
 		return errors.New("only a workload program in Go can be simulated: in workload, replace run with its package, " +
 			"such as package: ./load")
 	}
-	if hasCommand(reflect.ValueOf(d)) {
+	if containsValue(reflect.ValueOf(d), func(q Question) bool { return len(q.Command) > 0 }) {
 		return errors.New("a command cannot be simulated: replace it with a request, such as http")
 	}
 	return nil
 }
 
-// hasCommand reports whether a [Question] within v runs a local program.
-func hasCommand(v reflect.Value) bool {
+// containsValue reports whether any struct of type T within v matches.
+func containsValue[T any](v reflect.Value, matches func(T) bool) bool {
 	switch v.Kind() {
 	case reflect.Pointer:
-		return !v.IsNil() && hasCommand(v.Elem())
+		return !v.IsNil() && containsValue(v.Elem(), matches)
 	case reflect.Slice:
 		for i := range v.Len() {
-			if hasCommand(v.Index(i)) {
+			if containsValue(v.Index(i), matches) {
 				return true
 			}
 		}
 	case reflect.Struct:
-		if q, ok := v.Interface().(Question); ok {
-			return len(q.Command) > 0
+		if value, ok := v.Interface().(T); ok {
+			return matches(value)
 		}
 		for f, field := range v.Fields() {
-			if f.IsExported() && hasCommand(field) {
+			if f.IsExported() && containsValue(field, matches) {
 				return true
 			}
 		}

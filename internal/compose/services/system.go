@@ -187,6 +187,12 @@ func (l *Layout) Helpers() []*Service {
 	})
 }
 
+// MovableNodes returns the nodes to which the compose file gives no fixed address.
+func (l *Layout) MovableNodes() []history.NodeID {
+	isFixed := func(n history.NodeID) bool { return l.Project.Service(string(n)).Address.IsValid() }
+	return slices.DeleteFunc(l.Roles.Nodes(), isFixed)
+}
+
 // Describe returns lines that tell the user how Senkei will use the services of the compose file: which of them
 // are nodes, on which ports, and which are merely started alongside.
 func (l *Layout) Describe() []string {

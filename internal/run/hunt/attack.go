@@ -31,6 +31,8 @@ type Attack struct {
 
 	// killsForGood is set if the attack kills a node of a store that promises only crash-stop.
 	killsForGood bool
+	// swapsAddresses is set if nodes return at each other's addresses.
+	swapsAddresses bool
 }
 
 // Status is what became of an attack.

@@ -28,6 +28,7 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 	} else {
 		h.attacks = orderedAttacks(supported, h.Setup.NodeCount, h.isResizable(), h.ownKinds())
 		h.addMaintenance(t)
+		h.addAddressSwaps(t)
 	}
 
 	// Drawing an attack's faults shows whether it is possible.
@@ -101,6 +102,25 @@ func (h *Hunt) addMaintenance(t harness.Test) {
 				stage: maintenance, object: h.attacks[0].object, request: d.Name,
 			})
 		}
+	}
+}
+
+// addAddressSwaps lists the scenes in which the nodes of a compose file swap their addresses, for the workload and the
+// cluster of t.
+func (h *Hunt) addAddressSwaps(t harness.Test) {
+	if h.System.Layout == nil {
+		return
+	}
+
+	add := func(name string, s stage) {
+		h.attacks = append(h.attacks, &Attack{
+			Name: name, Workload: t.Workload, Nodes: h.Setup.NodeCount, Status: NotReached,
+			stage: s, object: h.attacks[0].object, swapsAddresses: true,
+		})
+	}
+	add("swap-all-addresses", opening)
+	if len(h.System.Layout.MovableNodes()) == len(t.Nodes) { // any node may lead
+		add("swap-leader-address", protocolScenes)
 	}
 }
 

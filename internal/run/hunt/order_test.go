@@ -12,6 +12,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/compose/services"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -101,6 +102,18 @@ func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	require.Equal(t, 1, turns["register exile 3"])
 	require.Equal(t, 2, turns["register hermit 3"])
 	require.Equal(t, 3, turns["register rivals 3"])
+}
+
+func TestAddressesAreSwappedAloneRightAfterTheOpening(t *testing.T) {
+	h := newHunt(t)
+	h.System.Layout = &services.Layout{}
+	h.addAddressSwaps(harness.Test{Workload: "register"})
+
+	for _, a := range h.nextAttacks() {
+		a.beginTry().becomeCounted()
+		a.becomePlayed()
+	}
+	require.Equal(t, []string{"swap-all-addresses"}, names(h.nextAttacks()))
 }
 
 func TestAMissingFamilyGoesAheadOfItsTurn(t *testing.T) {

@@ -38,7 +38,7 @@ type Plan struct {
 	Runtime  runtimes.Runtime
 	// RuntimeReason tells the user why that runtime was chosen.
 	RuntimeReason string
-	// Notes tell the user how the steps of the --schedule file were read, or which default faults are left out.
+	// Notes tell the user how the steps of the --schedule file were read, or which faults are left out.
 	Notes []string
 }
 
@@ -97,8 +97,20 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 	if err != nil {
 		return nil, err
 	}
+	if t.Crash != harness.CrashStop && leavesSwapsUntested(schedule, offers) {
+		notes = append(notes, "Killed nodes keep their IP addresses in this run, although Docker may swap them. To test that, "+
+			"use senkei hunt, or the step {at: 5s, fault: restart, targets: all, addresses: swap}")
+	}
+
 	o.Runtime = rt.Name
 	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
+}
+
+// leavesSwapsUntested reports whether s kills nodes that could return at other addresses, and never lets them.
+func leavesSwapsUntested(s nemesis.Schedule, offers cluster.Offers) bool {
+	needs := s.Needs()
+	canSwap := offers.Lacks(cluster.CanSwapAddresses) == nil
+	return canSwap && slices.Contains(needs, cluster.CanKill) && !slices.Contains(needs, cluster.CanSwapAddresses)
 }
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.

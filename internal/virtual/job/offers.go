@@ -28,6 +28,7 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 	}
 	o[cluster.CanSlow] = errors.New("a simulated process takes no time to compute: use the fault stall")
 	o[cluster.CanLimitMemory] = errors.New("memory is not simulated")
+	o[cluster.CanSwapAddresses] = errors.New("only the nodes of a compose file can swap their addresses")
 	o[cluster.CanUpgrade] = errors.New("a simulation builds only one version of each package")
 	o[cluster.CanDetach] = errors.New("simulated nodes cannot be kept running")
 	return o
