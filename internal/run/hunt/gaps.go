@@ -27,11 +27,23 @@ func alwaysStarved(tries tally.Counts) bool {
 // addGaps tells the tally what the hunt has left untested.
 func (h *Hunt) addGaps() {
 	h.warnOfImpossibleFamilies()
+	h.warnOfUndecidedSwaps()
 	h.addStarvingGaps()
 
 	// After an undecided run, more time would not help.
 	if h.tally.Total().Undecided == 0 {
 		h.addFamilyGap()
+	}
+}
+
+// warnOfUndecidedSwaps points to the likely cause of such a run. Stale addresses often leave some nodes serving, and the
+// run's own verdict cannot tell that from a change of roles.
+func (h *Hunt) warnOfUndecidedSwaps() {
+	for _, a := range h.attacks {
+		if a.swapsAddresses && a.Status == Undecided {
+			h.tally.AddWarning(tally.Warning{Text: a.Title() + " stayed undecided. If nodes stopped serving in that run, " +
+				"check that the store looks its peers up again when their IP addresses change."})
+		}
 	}
 }
 
