@@ -56,7 +56,7 @@ func TestComposeServicesAreTested(t *testing.T) {
 	// The partition's probes would notice if it did not follow the nodes to their new addresses.
 	schedule = `
 - {after: [write, 3s], for: 4s, fault: partition, shape: isolate, targets: [db_2]}
-- {after: step-1-holds, fault: restart, targets: all, addresses: swap}`
+- {after: step 1 holds, fault: restart, targets: all, addresses: swap}`
 	require.NoError(t, os.WriteFile(in("swap.yaml"), []byte(schedule), 0o644))
 	swap := []string{"--schedule", in("swap.yaml"), "--time", "9s", "--rate", "50", "--reads", "0.9", "--verbose"}
 
@@ -121,6 +121,7 @@ volumes: {filled: {}}`, noFaults...)
 		code, output := run(t, "services: {extra: {image: senkei-test/absent}}", noFaults...)
 		require.Equal(t, exitUsage, code, output)
 		require.Contains(t, output, "docker pull senkei-test/absent")
+		require.Contains(t, output, "does not need extra, leave it out")
 	})
 }
 

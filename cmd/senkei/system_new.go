@@ -18,9 +18,9 @@ func systemNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new [FILE]",
 		Short: "Draft a description in FILE, by default system.yaml",
-		Long: `The nodes come from the compose file beside FILE, or else from a main package of the Go module around
-it. Senkei takes the package's flags from its source. Only a package can be simulated; --package
-chooses one even if there is a compose file.
+		Long: `The nodes are the replicas in the compose file beside FILE, or else a main package of the Go module
+around it. Senkei takes the package's flags from its source. Only a package can be simulated;
+--package chooses one even if there is a compose file.
 
 If the package serves neither HTTP nor gRPC, Senkei also writes a client program in Go, in which you
 fill in how to connect, read and write. --program asks for one for any store, to test its client

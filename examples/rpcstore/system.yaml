@@ -5,6 +5,7 @@
 system: "rpcstore"
 
 # EDIT: the strongest model that the store promises: linearizable, sequential, causal, eventual or none.
+# Add available: majority if a majority of the nodes must serve while the others are down, as in Raft.
 # If a node cannot recover from a crash, as in a Raft without a disk, add crash: crash-stop.
 promise: {consistency: linearizable}
 
@@ -15,7 +16,7 @@ processes:
     package: "./server"  # the server's main package, which Senkei builds
     args:  # EDIT if these are wrong: the names are from the server's source, and the values are guesses
       - --id={{sum .Number -1}}
-      - --cluster={{join "," (.Addrs "client")}}
+      - --cluster={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$.Addr "client" $n}}{{end}}  # EDIT if a node must not list itself: .Others in place of .Nodes
       - --data={{.Data}}
 
 # A node counts as started once it passes these checks. They must not need the other nodes.

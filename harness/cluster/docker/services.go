@@ -104,6 +104,7 @@ func (c *Cluster) serviceImages(ctx context.Context, progress func(string)) (map
 	all := c.layout.Project.Services
 	images := map[string]string{}
 	var pulls []string
+	var advice string
 	for _, s := range all {
 		if s.Build != nil {
 			continue
@@ -112,14 +113,17 @@ func (c *Cluster) serviceImages(ctx context.Context, progress func(string)) (map
 		_, err := c.cli.ImageInspect(ctx, s.Image)
 		if cerrdefs.IsNotFound(err) {
 			pulls = append(pulls, "docker pull "+s.Image)
+			if slices.Contains(c.layout.Helpers(), s) {
+				advice += c.layout.Project.OmissionAdvice(s)
+			}
 		} else if err != nil {
 			return nil, fmt.Errorf("image of %s: %w", s.Name, err)
 		}
 	}
 	if len(pulls) > 0 {
 		slices.Sort(pulls)
-		return nil, unavailableImagef("the Docker daemon lacks images, and Senkei pulls none; build them, or run\n  %s",
-			strings.Join(slices.Compact(pulls), "\n  "))
+		return nil, unavailableImagef("the Docker daemon lacks images, and Senkei pulls none; build them, or run\n  %s%s",
+			strings.Join(slices.Compact(pulls), "\n  "), advice)
 	}
 	for i, s := range all {
 		if s.Build == nil {

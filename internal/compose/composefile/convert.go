@@ -63,6 +63,19 @@ func (c *converter) project() (*services.Project, error) {
 	return &c.out, errors.Join(c.refusals...)
 }
 
+// omissionAdvice offers to leave out each service without which the project would have fewer refusals. It tries that,
+// because a refusal may be about a volume or a folder that only this service uses.
+func (c *converter) omissionAdvice() (advice string) {
+	for _, s := range c.out.Services {
+		rest := converter{parsed: c.parsed.WithServicesDisabled(s.Name), allow: c.allow, mountPoints: c.mountPoints}
+		_, _ = rest.project() // it collects the refusals
+		if len(rest.refusals) < len(c.refusals) {
+			advice += c.out.OmissionAdvice(s)
+		}
+	}
+	return advice
+}
+
 // hostCapabilities lists the Linux capabilities that would let a container take over the machine. They are refused.
 var hostCapabilities = []string{"ALL", "SYS_ADMIN", "SYS_MODULE", "SYS_RAWIO", "DAC_READ_SEARCH", "SYS_BOOT", "SYS_TIME"}
 

@@ -58,6 +58,7 @@ func Load(ctx context.Context, o Options) (*services.Project, error) {
 			project.Notes = append(warnings, project.Notes...)
 			return project, nil
 		}
+		err = fmt.Errorf("%w%s", err, c.omissionAdvice())
 	}
 	lines := append(strings.Split(err.Error(), "\n"), warnings...)
 	if len(lines) == 1 {

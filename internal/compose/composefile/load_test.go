@@ -161,6 +161,20 @@ func TestAFolderThatIsTooLargeToCopyIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "mount it with :ro")
 }
 
+func TestARefusalOffersToLeaveOutOnlyAServiceThatIsNoReplica(t *testing.T) {
+	const nodes = "services:\n  db1: {image: store}\n  db2: {image: store}\n  proxy: {image: proxy}\n"
+	for more, offers := range map[string]int{
+		"  charts: {image: charts, privileged: true}":                                              1,
+		"  charts: {image: charts, volumes: ['v:/v']}\nvolumes: {v: {driver_opts: {type: tmpfs}}}": 1,
+		"  db3: {image: store, privileged: true}":                                                  0,
+	} {
+		_, err := Load(t.Context(), Options{Paths: []string{folderWith(t, "compose.yaml", nodes+more)}})
+		require.Error(t, err)
+		require.Equal(t, offers, strings.Count(err.Error(), "leave it out"), err)
+	}
+	load(t, folderWith(t, "compose.yaml", nodes+"  charts: {image: charts, privileged: true, profiles: [unused]}"))
+}
+
 func TestAServiceMayUseTheImageThatAnotherBuilds(t *testing.T) {
 	p := load(t, folderWith(t, "compose.yaml", "services: {a: {build: ., image: mine}, b: {image: 'mine:latest'}}"))
 	require.NotNil(t, p.Service("b").Build)

@@ -79,6 +79,25 @@ func (p *Project) Groups(system string, port int) []Group {
 	return groups
 }
 
+// Replicas returns the services of the likeliest group, or nil if no two services look alike.
+func (p *Project) Replicas() []*Service {
+	groups := p.Groups("", 0)
+	if len(groups) == 0 || len(groups[0].Services) < 2 {
+		return nil
+	}
+	return groups[0].Services
+}
+
+// OmissionAdvice returns a line break and the advice to leave out a service that cannot run. It returns "" if s is a
+// replica or the only service.
+func (p *Project) OmissionAdvice(s *Service) string {
+	if len(p.Services) == 1 || slices.Contains(p.Replicas(), s) {
+		return ""
+	}
+	return "\nIf the test does not need " + s.Name + `, leave it out: add "profiles: [unused]" to it and to any service ` +
+		"that depends on it"
+}
+
 func looksLikeHelper(s *Service) bool { return helperName.MatchString(stem(s.Name)) }
 
 // source returns the service's image name, or a string made from its build settings. Services with the same

@@ -53,12 +53,10 @@ func FindServer(folder string) GoSource {
 	found := GoSource{Root: module.Root}
 	i := slices.IndexFunc(candidates, func(s *Server) bool { return s.isPlausible() && s.program.Mains == 1 })
 	crowded := slices.IndexFunc(candidates, (*Server).isPlausible)
-	dedicated := slices.IndexFunc(candidates, (*Server).isDedicated)
 	switch {
-	case i >= 0 && dedicated >= 0 && candidates[i].isCommandLineTool():
-		found.Server = candidates[dedicated]
 	case i >= 0:
 		found.Server = candidates[i]
+		found.Server.findCoordinator(candidates)
 	case crowded >= 0:
 		found.Problem = candidates[crowded].severalMainsError().Error() + "."
 	default:
@@ -66,12 +64,9 @@ func FindServer(folder string) GoSource {
 			`with its addresses and its data folder as arguments: see "senkei help go-client".`
 	}
 
-	if found.Server != nil {
-		found.Server.findCoordinator(candidates)
-	}
-
+	// Any of them may be the server, because nothing shows that a program listens through a library of another module.
 	for _, s := range candidates {
-		isAlternative := s != found.Server && s.program.Mains == 1 && (found.Server == nil || s.isPlausible())
+		isAlternative := s != found.Server && s.program.Mains == 1
 		if isAlternative && len(found.Others) < othersMax {
 			found.Others = append(found.Others, s.Package)
 		}
@@ -190,15 +185,6 @@ func (s *Server) isPlausible() bool {
 	}
 	return s.listens() || len(s.classify()) >= 2 || serverName.MatchString(name)
 }
-
-// isDedicated reports whether the program is named like a server, and evidently is one.
-func (s *Server) isDedicated() bool {
-	isNamedSo := serverName.MatchString(filepath.Base(s.program.Dir)) && !helperName.MatchString(s.Package)
-	return isNamedSo && s.isPlausible() && s.listens() && s.program.Mains == 1
-}
-
-// isCommandLineTool reports whether serving is only one of the program's subcommands, and not what it is named after.
-func (s *Server) isCommandLineTool() bool { return s.command != "" && !s.isDedicated() }
 
 func (s *Server) listens() bool {
 	return s.program.Listeners > 0 || s.program.HasUDPPort || len(s.program.Routes) > 0

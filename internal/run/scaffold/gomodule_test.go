@@ -103,14 +103,6 @@ func TestTheServerIsChosenAmongMainPackages(t *testing.T) {
 				serve.Flags().Int("port", 0, ""); root.AddCommand(serve)`)},
 			want: "./kvcli",
 		},
-		"a server beside such a tool": {
-			files: map[string]string{
-				"kvcli/main.go": mainFile(cluster + listens + `serve := &cobra.Command{Use: "serve"}
-					serve.Flags().String("data", "", ""); serve.Flags().Int("http-port", 0, ""); root.AddCommand(serve)`),
-				"server/main.go": mainFile(listens),
-			},
-			want: "./server",
-		},
 		"the server is a module of its own": {
 			files: map[string]string{
 				"kv.go":       "package kv\n" + imports + "func Serve() {" + listens + "}",
@@ -151,6 +143,14 @@ func TestTheServerIsChosenAmongMainPackages(t *testing.T) {
 			require.Contains(t, draftIn(t, dir), found.Problem)
 		})
 	}
+}
+
+func TestAProgramWithoutAVisibleListenerIsAnAlternative(t *testing.T) {
+	draft := draftIn(t, writeTree(t, map[string]string{
+		"go.mod": "module kv\n", "console/main.go": mainFile(listens), "kv/main.go": mainFile("framework.Run()"),
+	}))
+	require.Contains(t, draft, `package: "./console"  # EDIT`)
+	require.Contains(t, draft, `# package: "./kv"`)
 }
 
 func TestOnlyAServerWithoutADiskIsDraftedAsCrashStop(t *testing.T) {

@@ -55,9 +55,8 @@ type listFormat struct {
 	rejectsZero   bool // whether no ID in the list may be 0
 	omitsOwnNode  bool
 
-	isShown        bool   // whether an example or the code shows the form of an entry
-	isOwnNodeShown bool   // whether anything shows if the list has the node itself
-	unfitExample   string // an example in a form that cannot be drafted
+	isShown      bool   // whether an example or the code shows the form of an entry
+	unfitExample string // an example in a form that cannot be drafted
 }
 
 var (
@@ -83,7 +82,6 @@ var (
 // listFormatOf returns the format of a list of nodes.
 func (p *startPlan) listFormatOf(list gosource.Setting) listFormat {
 	var f listFormat
-	size := p.repetitions(list) // of the longest example that can be run as it is
 	for _, text := range slices.Concat([]string{list.Default, list.Usage}, p.examples(list)) {
 		for _, word := range strings.Fields(exampleNoise.Replace(text)) {
 			// A list of ports is read like one of addresses without hosts.
@@ -95,10 +93,7 @@ func (p *startPlan) listFormatOf(list gosource.Setting) listFormat {
 				word = barePort.ReplaceAllString(word, ":$0")
 			}
 
-			entries := f.learn(word)
-			if text != list.Usage {
-				size = max(size, entries)
-			}
+			f.learn(word)
 		}
 	}
 
@@ -121,34 +116,23 @@ func (p *startPlan) listFormatOf(list gosource.Setting) listFormat {
 	f.rejectsZero = use.RejectsZeroParts
 	f.hasBarePorts = f.hasBarePorts || use.HasPortParts || hasSuffix(list.Name, "ports")
 
-	f.omitsOwnNode, f.isOwnNodeShown = p.omitsOwnNode(list, f, size)
+	f.omitsOwnNode = p.omitsOwnNode(list, f)
 	return f
 }
 
-// omitsOwnNode guesses whether a node's list leaves that node out, and reports whether there is evidence. size is the
-// number of nodes in an example.
-func (p *startPlan) omitsOwnNode(list gosource.Setting, f listFormat, size int) (omits, isShown bool) {
-	var id gosource.Use
-	if k := p.find(nodeID); k != nil {
-		id = p.program.UseOf(k.Setting)
-	}
-
+// omitsOwnNode reports whether a node's list leaves that node out, going by the list's name and usage. The draft always
+// names the alternative.
+func (p *startPlan) omitsOwnNode(list gosource.Setting, f listFormat) bool {
 	name := strings.ToLower(list.Name)
-	switch {
-	case saysOthers.MatchString(list.Usage) || strings.HasPrefix(name, "other"):
-		return true, true
-	case saysAll.MatchString(list.Usage) || p.find(listenAddress) == nil:
-		return false, true
-	case size >= 2: // clusters have an odd size
-		return size%2 == 0, true
-	case strings.HasSuffix(f.firstID, "2"): // the example is for the first node
-		return true, true
-	case !strings.Contains(name, "peer"):
-		return false, true
+	if saysOthers.MatchString(list.Usage) || strings.HasPrefix(name, "other") {
+		return true
 	}
 
-	// A node can find itself in a list only by an ID or by its position.
-	return f.pair == "" && !id.IsIndex && !id.IsKey, false
+	needsOwnEntry := p.find(listenAddress) == nil || f.twoPorts.fields != nil
+	if id := p.find(nodeID); id != nil {
+		needsOwnEntry = needsOwnEntry || p.program.UseOf(id.Setting).IsIndex
+	}
+	return strings.Contains(name, "peer") && !saysAll.MatchString(list.Usage) && !needsOwnEntry
 }
 
 // learnFromParts takes the format from the names of the variables that receive the parts of an entry, such as id, host
@@ -169,13 +153,12 @@ func (f *listFormat) learnFromParts(use gosource.Use) {
 	}
 }
 
-// learn takes the format from a word, if that is the first or a better example of a list. It returns the number of
-// nodes in the word.
-func (f *listFormat) learn(word string) int {
+// learn takes the format from a word, if that is the first or a better example of a list.
+func (f *listFormat) learn(word string) {
 	id, entry, separator := parseTwoPortEntry(word)
 	if entry.fields == nil {
 		f.learnOnePort(word)
-		return len(exampleAddress.FindAllString(word, -1))
+		return
 	}
 
 	if f.twoPorts.fields == nil || (entry.isOrderShown && !f.twoPorts.isOrderShown) {
@@ -185,10 +168,6 @@ func (f *listFormat) learn(word string) int {
 		f.firstID, f.hasNumericIDs = id, digits.MatchString(id)
 	}
 	f.separator, f.isShown = cmp.Or(f.separator, separator), true
-	if separator == "" {
-		return 1
-	}
-	return 1 + strings.Count(word, separator)
 }
 
 func (f *listFormat) learnOnePort(word string) {
@@ -268,9 +247,6 @@ func (style idStyle) ownID() string {
 
 // template returns the template that lists the named port of the nodes. role is theirs, or "" for the node's own.
 func (f listFormat) template(port, role string, style idStyle) string {
-	if f.pair == "" && f.scheme == "" && !f.omitsOwnNode && !f.hasBarePorts && role == "" {
-		return `{{join "` + f.separator + `" (.Addrs "` + port + `")}}`
-	}
 	return "{{range $i, $n := " + f.nodes(role) + "}}{{if $i}}" + f.separator + "{{end}}" + f.entry(port, role, style) + "{{end}}"
 }
 
@@ -306,7 +282,7 @@ func (f listFormat) entry(port, role string, style idStyle) string {
 		style = fromOne
 	}
 	ids := [...]string{byName: "{{$n}}", fromZero: "{{$i}}", fromOne: "{{sum $i 1}}"}
-	if f.nodes(role) == ".Others" {
+	if role == "" { // the user may exchange .Nodes for .Others, whose positions are no IDs
 		ids[fromZero], ids[fromOne] = "{{sum ($.NumberOf $n) -1}}", "{{$.NumberOf $n}}"
 	}
 	if f.twoPorts.fields != nil && role == "" {
@@ -323,7 +299,7 @@ func (f listFormat) entry(port, role string, style idStyle) string {
 	return entry
 }
 
-// doubt returns what the user should check about the list, or "".
+// doubt returns what the user should check about the form of an entry, or "".
 func (f listFormat) doubt() string {
 	switch {
 	case f.unfitExample != "" && f.firstID == "":
@@ -332,10 +308,14 @@ func (f listFormat) doubt() string {
 		return "EDIT: nothing shows the format of this list"
 	case f.twoPorts.fields != nil && !f.twoPorts.isOrderShown:
 		return "EDIT if the clients' port comes first in an entry"
-	case !f.isOwnNodeShown && f.omitsOwnNode:
-		return "EDIT if a node must list itself too: .Nodes has all"
-	case !f.isOwnNodeShown:
-		return "EDIT if a node must not list itself: .Others has the rest"
 	}
 	return ""
+}
+
+// ownNodeDoubt names the other way to list a node's peers. The wrong one may only change the quorum, and go unnoticed.
+func (f listFormat) ownNodeDoubt() string {
+	if f.omitsOwnNode {
+		return "EDIT if a node must list itself too: .Nodes in place of .Others"
+	}
+	return "EDIT if a node must not list itself: .Others in place of .Nodes"
 }

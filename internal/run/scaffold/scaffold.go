@@ -31,8 +31,8 @@ var description = template.Must(
 type Input struct {
 	File string // the name under which the description is saved
 	Name string // the store's name
-	// Compose is the path of the compose file, relative to the description file. It is empty if Project is
-	// nil.
+	// Compose is the path of the compose file, relative to the description file. If Project is nil, the draft
+	// only mentions that file.
 	Compose string
 	Project *services.Project
 	Known   []string // names of the known stores, on which a description can be based

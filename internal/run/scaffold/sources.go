@@ -66,11 +66,7 @@ func Create(ctx context.Context, path string, from Sources) (Draft, error) {
 	}
 
 	in := Input{File: textfmt.Escape(textfmt.ShellQuote(path)), Name: filepath.Base(folder), Known: declared.KnownNames()}
-	in.SimulateWith = from.simulationCommand(folder, filepath.Dir(path))
-	if err := from.findNodes(ctx, folder, &in); err != nil {
-		if in.SimulateWith != "" {
-			err = fmt.Errorf("%w\nTo simulate the Go program instead: %s", err, in.SimulateWith)
-		}
+	if err := from.findNodes(ctx, folder, filepath.Dir(path), &in); err != nil {
 		return Draft{}, err
 	}
 	if in.Project == nil && in.Go.Root == "" && in.Go.Server == nil {
@@ -105,25 +101,18 @@ func Create(ctx context.Context, path string, from Sources) (Draft, error) {
 	return draft, nil
 }
 
-// usesCompose reports whether the nodes of a description in folder come from a compose file. Such a file says how the
-// nodes start, while the arguments of a package can only be guessed.
-func (s Sources) usesCompose(folder string) bool {
-	return s.Package == "" && (s.Compose != "" || composefile.Exists(folder))
-}
-
-// simulationCommand returns [Draft.SimulateWith] for a description in folder. shown is the folder as the user has named it.
-func (s Sources) simulationCommand(folder, shown string) string {
-	if !s.usesCompose(folder) {
-		return ""
-	}
-	server := FindServer(folder).Server
-	if server == nil {
+// simulationCommand returns [Draft.SimulateWith]. shown is the description's folder as the user has named it.
+func (s Sources) simulationCommand(found GoSource, shown string) string {
+	if found.Server == nil {
 		return ""
 	}
 
-	command := cmdline.Senkei("system new", filepath.Join(shown, "sim.yaml")).Flag("package", filepath.Join(shown, server.Package))
+	command := cmdline.Senkei("system new", filepath.Join(shown, "sim.yaml")).Flag("package", filepath.Join(shown, found.Server.Package))
 	if s.Program != "" {
 		command = command.Flag("program", s.Program)
+	}
+	if len(found.Others) > 0 {
+		return textfmt.Escape(command.String() + "  # or " + strings.Join(found.Others, ", "))
 	}
 	return textfmt.Escape(command.String())
 }
@@ -139,8 +128,9 @@ func (s Sources) clientFolder(path string, in Input) string {
 	return filepath.Join(filepath.Dir(path), ClientFolder)
 }
 
-// findNodes fills in the store's compose project or its Go server, if it has one. folder is that of the description.
-func (s Sources) findNodes(ctx context.Context, folder string, in *Input) (err error) {
+// findNodes fills in the store's compose project or its Go server, if it has one. folder is that of the description, and
+// shown is the user's name for it.
+func (s Sources) findNodes(ctx context.Context, folder, shown string, in *Input) (err error) {
 	switch {
 	case s.Package != "" && s.Compose != "":
 		return usage.Errorf("the nodes come from --compose or from --package, not from both; omit one")
@@ -151,20 +141,29 @@ func (s Sources) findNodes(ctx context.Context, folder string, in *Input) (err e
 			return usage.Errorf("--package: %w", err)
 		}
 		return nil
+	}
 
-	case s.usesCompose(folder):
-		compose := cmp.Or(s.Compose, folder)
-		in.Project, err = composefile.Load(ctx, composefile.Options{Paths: []string{compose}, Allow: s.Allow})
-		if err != nil {
-			return usage.Wrap(err)
-		}
-		in.Compose, err = relativePath(folder, compose)
-		return err
-
-	default:
-		in.Go = FindServer(folder)
+	in.Go = FindServer(folder)
+	if s.Compose == "" && !composefile.Exists(folder) {
 		return nil
 	}
+
+	compose, simulate := cmp.Or(s.Compose, folder), s.simulationCommand(in.Go, shown)
+	project, err := composefile.Load(ctx, composefile.Options{Paths: []string{compose}, Allow: s.Allow})
+	if err != nil {
+		if simulate != "" {
+			err = fmt.Errorf("%w\nTo simulate the Go program instead: %s", err, simulate)
+		}
+		return usage.Wrap(err)
+	}
+
+	// A compose file says how the nodes start, while the arguments of a package can only be guessed. But one without
+	// replicas may hold only the server's tools.
+	if s.Compose != "" || in.Go.Server == nil || len(project.Replicas()) > 0 {
+		in.Go, in.Project, in.SimulateWith = GoSource{}, project, simulate
+	}
+	in.Compose, err = relativePath(folder, compose)
+	return err
 }
 
 // findMethods fills in the store's gRPC methods, if it has any. folder is that of the description.

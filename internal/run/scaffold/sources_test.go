@@ -11,7 +11,7 @@ import (
 func TestAComposeFileIsPreferredToAGoPackage(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"compose.yaml": "services:\n  n1: {image: store, ports: ['8080']}\n",
+		"compose.yaml": "services:\n  n1: {image: store, ports: ['8080']}\n  n2: {image: store}\n",
 		"go.mod":       "module store\n",
 		"main.go":      mainFile(listens),
 	} {
@@ -28,6 +28,22 @@ func TestAComposeFileIsPreferredToAGoPackage(t *testing.T) {
 	draft, err = Create(t.Context(), filepath.Join(dir, "sim.yaml"), Sources{Package: dir})
 	require.NoError(t, err)
 	require.Empty(t, draft.SimulateWith)
+}
+
+func TestAComposeFileWithoutReplicasIsOnlyAnAlternative(t *testing.T) {
+	dir := writeTree(t, map[string]string{
+		"compose.yaml": "services: {metrics: {image: charts}}", "go.mod": "module kv\n", "main.go": mainFile(listens),
+	})
+	draft, err := Create(t.Context(), filepath.Join(dir, "system.yaml"), Sources{})
+	require.NoError(t, err)
+	require.True(t, draft.IsSimulated)
+	text, err := os.ReadFile(draft.Path)
+	require.NoError(t, err)
+	require.Contains(t, string(text), "--compose .")
+
+	draft, err = Create(t.Context(), filepath.Join(dir, "containers.yaml"), Sources{Compose: dir})
+	require.NoError(t, err)
+	require.False(t, draft.IsSimulated)
 }
 
 func TestADraftReplacesNoFile(t *testing.T) {

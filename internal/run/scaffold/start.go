@@ -232,15 +232,16 @@ func (p *startPlan) listValue(format listFormat, port string) settingValue {
 	role, ids := "", p.ids
 	if nodes := p.coordinated; nodes != nil {
 		role, port, ids = nodeRole, nodes.peersPort, nodes.ids
-		format.isOwnNodeShown = true
 	}
 
 	v := settingValue{template: format.template(port, role, ids), comment: format.doubt()}
 	if role == "" {
 		v.each = format.argumentPerNode(port)
+		v.comment = strings.TrimPrefix(v.comment+"; "+format.ownNodeDoubt(), "; ")
 	}
 	if format.isRepeated {
 		v.repeated = format.repeated(port, role, ids)
+		v.repeated[1].comment = v.comment
 	}
 	return v
 }

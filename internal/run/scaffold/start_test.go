@@ -44,9 +44,10 @@ var servers = []struct {
 			flag.String("peers", "", "the other nodes, as id=host:port,...")`,
 	},
 	{
-		name:  "a format that the README shows",
-		main:  `flag.String("id", "", ""); flag.String("addr", ":7001", ""); flag.String("peers", "", "")`,
-		files: map[string]string{"README.md": "./kv -id a -peers b=http://localhost:7002,c=http://localhost:7003\n"},
+		name: "a format that the README shows",
+		main: `flag.String("id", "", ""); flag.String("addr", ":7001", ""); flag.String("peers", "", "")`,
+		files: map[string]string{"README.md": "./kv -id a -peers b=http://localhost:7002,c=http://localhost:7003\n" +
+			"./client -peers localhost:7001,localhost:7002,localhost:7003\n"},
 	},
 	{
 		name: "a format that cannot be drafted",

@@ -25,7 +25,6 @@ type Use struct {
 	// IsIndex is true if the value selects an element of a list. The first element then belongs to the value Base.
 	IsIndex bool
 	Base    int
-	IsKey   bool // it selects an element of a map
 
 	// Separators holds the text at which the value is split, and then the text at which its parts are split.
 	Separators [2]string
@@ -184,7 +183,6 @@ func (t *tracer) noteUse(node ast.Node, use *Use) {
 
 	case *ast.IndexExpr:
 		if _, isMap := t.info.TypeOf(node.X).(*types.Map); isMap {
-			use.IsKey = use.IsKey || t.carries(node.Index)
 			return
 		}
 		if t.carries(node.Index) {
