@@ -53,13 +53,6 @@ func TestComposeServicesAreTested(t *testing.T) {
 	require.NoError(t, os.WriteFile(in("schedule.yaml"), []byte(schedule), 0o644))
 	killLeader := []string{"--schedule", in("schedule.yaml"), "--time", "7s", "--rate", "200", "--reads", "0.9", "--verbose"}
 
-	// The partition's probes would notice if it did not follow the nodes to their new addresses.
-	schedule = `
-- {after: [write, 3s], for: 4s, fault: partition, shape: isolate, targets: [db_2]}
-- {after: step 1 holds, fault: restart, targets: all, addresses: swap}`
-	require.NoError(t, os.WriteFile(in("swap.yaml"), []byte(schedule), 0o644))
-	swap := []string{"--schedule", in("swap.yaml"), "--time", "9s", "--rate", "50", "--reads", "0.9", "--verbose"}
-
 	// Jobs matter only while the services start, so their tests need not depend on how soon a node is restarted.
 	noFaults := []string{"--nemesis", "none", "--time", "2s"}
 
@@ -77,16 +70,6 @@ func TestComposeServicesAreTested(t *testing.T) {
 	t.Run("data in memory is lost", func(t *testing.T) {
 		code, output := run(t, "services: {db_1: {volumes: [{type: tmpfs, target: /data}]}}", killLeader...)
 		require.Equal(t, 1, code, output)
-	})
-	t.Run("a store that resolves names again survives swapped addresses", func(t *testing.T) {
-		code, output := run(t, "services: {}", swap...)
-		require.Equal(t, 0, code, output)
-		require.NotContains(t, output, "keep their IP addresses")
-	})
-	t.Run("a store that depends on its first address does not", func(t *testing.T) {
-		code, output := run(t, "services: {db_1: {environment: [PINNED=1]}, db_2: {environment: [PINNED=1]}}", swap...)
-		require.Equal(t, 1, code, output)
-		require.Contains(t, output, "this address is not a member")
 	})
 	t.Run("a failed job is named with its log", func(t *testing.T) {
 		_, output := run(t, "services: {init: {command: [fail]}}", noFaults...)

@@ -40,9 +40,14 @@ type action func(context.Context, cluster.Cluster) (saw string, err error)
 // act runs "do" as a cluster action, concurrently with the client operations. When "do" has returned, the
 // loop passes its results to done.
 func (inj *Injector) act(what string, s *step, do action, done func(saw string, failure error) error) {
+	timeout := faultTimeout
+	if restart, ok := s.fault.(nemesis.Restart); ok && restart.Addresses == nemesis.SwapAddresses && s.stage == injecting {
+		timeout = swapTimeout
+	}
+
 	saw := ""
 	inj.cluster.Act(&cluster.Action{
-		Name: what + " " + s.fault.String(), Timeout: faultTimeout,
+		Name: what + " " + s.fault.String(), Timeout: timeout,
 		Do: func(ctx context.Context) (err error) {
 			saw, err = do(ctx, inj.cluster)
 			if err != nil && ctx.Err() != nil && !errors.Is(err, ctx.Err()) {

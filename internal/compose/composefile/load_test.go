@@ -164,9 +164,9 @@ func TestAFolderThatIsTooLargeToCopyIsRefused(t *testing.T) {
 func TestARefusalOffersToLeaveOutOnlyAServiceThatIsNoReplica(t *testing.T) {
 	const nodes = "services:\n  db1: {image: store}\n  db2: {image: store}\n  proxy: {image: proxy}\n"
 	for more, offers := range map[string]int{
-		"  charts: {image: charts, privileged: true}":                                              1,
-		"  charts: {image: charts, volumes: ['v:/v']}\nvolumes: {v: {driver_opts: {type: tmpfs}}}": 1,
-		"  db3: {image: store, privileged: true}":                                                  0,
+		"  charts: {image: charts, privileged: true}":                                                  1,
+		"  charts: {image: charts, volumes: ['ram:/v']}\nvolumes: {ram: {driver_opts: {type: tmpfs}}}": 1,
+		"  db3: {image: store, privileged: true}":                                                      0,
 	} {
 		_, err := Load(t.Context(), Options{Paths: []string{folderWith(t, "compose.yaml", nodes+more)}})
 		require.Error(t, err)

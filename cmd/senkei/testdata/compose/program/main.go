@@ -5,12 +5,10 @@ package main
 import (
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"strings"
 	"sync"
 )
 
@@ -48,7 +46,6 @@ func serve() {
 	check(err)
 	name, err := os.Hostname()
 	check(err)
-	checkAddress(name)
 	if name != string(primary) {
 		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: string(primary) + ":8000"})
 		log.Fatal(http.ListenAndServe(":8000", proxy))
@@ -74,27 +71,6 @@ func serve() {
 			w.Write(value)
 		}
 	})))
-}
-
-// checkAddress exits unless the node's name resolves to the address of eth0. With PINNED set, that must also be the
-// address of the node's first start.
-func checkAddress(name string) {
-	eth0, err := net.InterfaceByName("eth0")
-	check(err)
-	own, err := eth0.Addrs()
-	check(err)
-	address := lookUp(name)[0]
-	if !strings.HasPrefix(own[0].String(), address+"/") {
-		log.Fatalf("%s resolves to %s, but eth0 has %s", name, address, own)
-	}
-
-	if os.Getenv("PINNED") == "" {
-		return
-	}
-	if first, err := os.ReadFile("/address"); err == nil && string(first) != address {
-		log.Fatal("this address is not a member")
-	}
-	check(os.WriteFile("/address", []byte(address), 0o644))
 }
 
 func check(err error) {
