@@ -33,9 +33,8 @@ func (t Test) checkCommand() string {
 		command = command.Flag("set", variable)
 	}
 
-	// The default is Docker, if it is there. But a script may run only locally, and a wrong address may show only
-	// in a simulation.
-	if t.Runtime == "local" || t.Runtime == Virtual {
+	// A mistake, such as a wrong address, may show on only one runtime.
+	if slices.Contains([]string{"docker", "local", Virtual}, t.Runtime) {
 		command = command.Flag("runtime", cmdline.RuntimeName(t.Runtime))
 	}
 	return command.String()

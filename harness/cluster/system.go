@@ -110,10 +110,12 @@ type Process struct {
 	Image string
 	// Build is the path of a folder with a Dockerfile, from which Docker builds an image.
 	Build string
-	// Binary is the path of a Linux executable. The local runtime starts it as a child process. The Docker runtime
-	// builds an image that holds the executable, its shared libraries, and the files listed in Pack.
+	// Binary is the path of an executable or a script. The local runtime starts it as a child process. In a container, it
+	// sees this machine's system folders, Folder and Pack. If the daemon runs elsewhere, it must be a Linux executable,
+	// and has only its shared libraries and Pack.
 	Binary string
 	Pack   []string // paths of further files and folders that the binary needs
+	Folder string   // absolute path of the folder with the store's own files, such as its description; may be empty
 	// Upgrade is the path of another version of Binary, if there is one; see Upgrader.
 	Upgrade string
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
@@ -128,7 +129,7 @@ func readDockerignore(b services.Build) (*patternmatcher.PatternMatcher, error) 
 	return patternmatcher.New(patterns)
 }
 
-// writeBuildEntries writes the parts of a build context other than regular files: folders, symbolic links and the copy
+// writeBuildEntries writes the parts of a recipe other than regular files: folders, symbolic links and the copy
 // of the Dockerfile.
 func (r recipe) writeBuildEntries(tw *tar.Writer) error {
 	for _, dir := range slices.Sorted(maps.Keys(r.dirs)) {
@@ -141,7 +142,7 @@ func (r recipe) writeBuildEntries(tw *tar.Writer) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.links)) {
-		link := tar.Header{Typeflag: tar.TypeSymlink, Name: name, Linkname: r.links[name], Mode: 0o777}
+		link := tar.Header{Typeflag: tar.TypeSymlink, Name: strings.TrimPrefix(name, "/"), Linkname: r.links[name], Mode: 0o777}
 		if err := tw.WriteHeader(&link); err != nil {
 			return err
 		}

@@ -57,7 +57,9 @@ type Cluster struct {
 	failure        atomic.Pointer[error] // see RuntimeFailure
 	isDisconnected atomic.Bool           // the relay was closed on purpose
 
-	dir   owner.Dir  // directory that holds the fault-injecting disks
+	sandbox *sandbox // nil if the nodes come from a compose file
+
+	dir   owner.Dir  // directory that holds the fault-injecting disks, and the sandbox's copies
 	disks live.Disks // nil if the nodes use ordinary volumes
 
 	// SwapAddresses locks addressMu and then rulesMu, so either guards the nodes' ip, agent and netStarted.

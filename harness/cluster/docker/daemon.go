@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -40,9 +41,44 @@ func checkSharesFiles(ctx context.Context, cli *client.Client) error {
 	return errors.Join(err, cli.VolumeRemove(ctx, created.Name, false))
 }
 
+// A localDaemon is a daemon for which a path names the same file as for this process.
+type localDaemon struct {
+	socket     string
+	isRootless bool // if so, a user ID in a container is another one on this machine
+}
+
+// probeLocal returns nil unless the daemon can mount this machine's system folders. Unlike [checkSharesFiles], it works
+// without root, and creates nothing.
+func probeLocal(ctx context.Context, cli *client.Client) *localDaemon {
+	info, err := dockerapi.ReadInfo(ctx, cli)
+	if err != nil || checkProcessVisibility(ctx, cli) != nil {
+		return nil
+	}
+
+	// A development container may share the machine's processes, and a snap has a /usr and a /tmp of its own.
+	name, _ := os.Hostname()
+	if info.Name != name || isWithin(info.DockerRootDir, "/var/snap") {
+		return nil
+	}
+
+	// The daemon mounts its own files over those in /etc, and could not create them there.
+	for _, path := range []string{info.DockerRootDir, "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} {
+		if _, err := os.Lstat(path); errors.Is(err, os.ErrNotExist) {
+			return nil
+		}
+	}
+
+	// With remapped users, a container may be unable to reach a folder that the daemon has accepted.
+	if slices.Contains(info.SecurityOptions, "name=userns") {
+		return nil
+	}
+	return &localDaemon{socket: strings.TrimPrefix(cli.DaemonHost(), "unix://"), isRootless: info.IsRootless()}
+}
+
 var (
-	sharedFiles = oncePerDaemon(checkSharesFiles)
-	daemonLacks = oncePerDaemon(probeLacks)
+	findLocalDaemon = oncePerDaemon(probeLocal)
+	sharedFiles     = oncePerDaemon(checkSharesFiles)
+	daemonLacks     = oncePerDaemon(probeLacks)
 )
 
 // oncePerDaemon returns a function that asks the current daemon a question, and caches the answer by the daemon's

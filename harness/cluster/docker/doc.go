@@ -10,8 +10,8 @@
 // Clients dial a "gate" on 127.0.0.1, a proxy in this process that refuses connections while its node does not listen.
 // A request to a dead node therefore fails, as it does with local processes.
 //
-// A program that is given as a binary runs without any privileges. One that is given as an image runs as it
-// would under "docker run".
+// A program that is given as a binary runs without any privileges. If the daemon runs on this machine, the program sees
+// the system folders and its own files, read-only. One that is given as an image runs as it would under "docker run".
 //
 // The services of a compose file run the same way, each as a node with one program. Services that are not
 // nodes, such as an init job, are called helpers. Each helper gets a net container too, so that its host name

@@ -47,9 +47,10 @@ type recipe struct {
 	files map[string]string // path in the image or build context -> path on this machine
 	entry string            // entry point; empty if a Dockerfile is built
 	env   []string
+	links map[string]string // symbolic links in the image or build context -> their targets
+	uid   int               // owner of the data directory, unless a Dockerfile is built
 
 	// The following fields apply only to a Dockerfile.
-	links      map[string]string // symbolic links in the build context -> their targets
 	dirs       map[string]string // folders in the build context -> paths on this machine
 	dockerfile string            // name of the Dockerfile in the build context
 	inline     string            // text of the Dockerfile, if it is added to the context as inlineDockerfile
@@ -83,11 +84,7 @@ func (c *Cluster) imageOf(ctx context.Context, p cluster.Process, opts Options) 
 		}
 		return c.ensureImage(ctx, r, opts.Progress)
 	default:
-		r, err := packRecipe(ctx, p)
-		if err != nil {
-			return "", fmt.Errorf("pack %s: %w", p.Binary, err)
-		}
-		return c.ensureImage(ctx, r, opts.Progress)
+		return c.ensureImage(ctx, c.sandbox.recipe(p), opts.Progress)
 	}
 }
 
@@ -200,32 +197,16 @@ func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) e
 
 // writeFiles writes the recipe's files as a tar archive. The archive omits the files' times and owners, so
 // the same files always give the same archive.
-//
-// If the recipe packs a binary, the archive also holds an empty data directory. Its owner is "nobody", the
-// user that the program runs as. The node's data volume is mounted on that directory and inherits its owner,
-// so the program can write to the volume.
 func (r recipe) writeFiles(w io.Writer) error {
 	tw := tar.NewWriter(w)
 	names := slices.Sorted(maps.Keys(r.files))
 	if r.entry != "" {
-		for _, folder := range parentDirs(names) {
-			if err := tw.WriteHeader(&tar.Header{
-				Typeflag: tar.TypeDir,
-				Name:     folder[1:] + "/",
-				Mode:     0o755,
-			}); err != nil {
-				return err
-			}
-		}
-		data := tar.Header{Typeflag: tar.TypeDir, Name: dataDir[1:] + "/", Mode: 0o755, Uid: nobody, Gid: nobody}
-		if err := tw.WriteHeader(&data); err != nil {
+		if err := r.writeFolders(tw); err != nil {
 			return err
 		}
 	}
-	if r.entry == "" {
-		if err := r.writeBuildEntries(tw); err != nil {
-			return err
-		}
+	if err := r.writeBuildEntries(tw); err != nil {
+		return err
 	}
 	for _, name := range names {
 		if err := r.writeFile(tw, strings.TrimPrefix(name, "/"), r.files[name]); err != nil {
@@ -233,6 +214,29 @@ func (r recipe) writeFiles(w io.Writer) error {
 		}
 	}
 	return tw.Close()
+}
+
+// writeFolders writes the folders of an image that runs a binary. A volume inherits the owner and the mode of the folder
+// on which it is mounted, so the program can write to its data directory and its temporary folders.
+func (r recipe) writeFolders(tw *tar.Writer) error {
+	paths := slices.Concat(slices.Collect(maps.Keys(r.files)), slices.Collect(maps.Keys(r.links)))
+	for _, folder := range append([]string{dataDir}, tempFolders...) {
+		paths = append(paths, folder+"/")
+	}
+
+	for _, folder := range parentDirs(paths) {
+		header := tar.Header{Typeflag: tar.TypeDir, Name: folder[1:] + "/", Mode: 0o755}
+		if folder == dataDir {
+			header.Uid, header.Gid = r.uid, nobody
+		}
+		if slices.Contains(tempFolders, folder) {
+			header.Mode = 0o1777
+		}
+		if err := tw.WriteHeader(&header); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func writeEntry(tw *tar.Writer, header *tar.Header, content []byte) error {
@@ -272,9 +276,15 @@ func (r recipe) mode(path string) (int64, error) {
 			return 0, err
 		}
 		return header.Mode, nil
-	case info.Mode()&0o100 != 0:
-		return 0o755, nil
 	default:
-		return 0o644, nil
+		return int64(publicMode(info)), nil
 	}
+}
+
+// publicMode returns a mode with which all users may read a file, and run it if its owner may.
+func publicMode(info os.FileInfo) os.FileMode {
+	if info.Mode()&0o100 != 0 {
+		return 0o755
+	}
+	return 0o644
 }

@@ -33,10 +33,10 @@ func TestAnInterpreterIsPackedOnlyWithItsFiles(t *testing.T) {
 	require.NoError(t, os.Symlink("/bin/sh", python))
 
 	_, err := packRecipe(t.Context(), cluster.Process{Binary: python})
-	require.ErrorContains(t, err, "python3.11 is an interpreter")
+	require.ErrorContains(t, err, "a script needs files")
 	require.ErrorContains(t, err, "--runtime local")
 	_, err = packRecipe(t.Context(), cluster.Process{Binary: "/bin/sh", Args: []string{python}})
-	require.ErrorContains(t, err, "sh is an interpreter")
+	require.ErrorContains(t, err, "a script needs files")
 
 	_, err = packRecipe(t.Context(), cluster.Process{Binary: python, Pack: []string{t.TempDir()}})
 	require.NoError(t, err)

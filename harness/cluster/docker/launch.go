@@ -30,16 +30,34 @@ func (c *Cluster) startLaunches(ctx context.Context, agentRef string, opts Optio
 		return err
 	}
 	launches := c.launches()
+	for _, id := range c.order {
+		if err := launches[id].Validate(); err != nil {
+			return fmt.Errorf("%s: %w", id, err)
+		}
+	}
+
+	var err error
+	c.sandbox, err = c.newSandbox(ctx, launches, agentRef)
+	if err != nil {
+		return err
+	}
 	images, err := c.imagesOf(ctx, launches, opts)
 	if err != nil {
 		return err
 	}
-	return live.StartInOrder(ctx, c.sys, c.order, c.nodes, func(ctx context.Context, n *node) error {
+
+	err = live.StartInOrder(ctx, c.sys, c.order, c.nodes, func(ctx context.Context, n *node) error {
 		if err := c.startNode(ctx, n, launches[n.id], images[n.id]); err != nil {
 			return err
 		}
 		return c.awaitReady(ctx, n)
 	})
+	return c.sandbox.explain(err)
+}
+
+// sourceOf returns a key that is equal for processes with the same images.
+func sourceOf(p cluster.Process) string {
+	return fmt.Sprintf("%q", append([]string{p.Image, p.Build, p.Binary, p.Upgrade}, p.Pack...))
 }
 
 // imagesOf returns the images of each node's processes. It prepares each distinct image once.
@@ -49,11 +67,8 @@ func (c *Cluster) imagesOf(
 	prepared := map[string]versions{}
 	images := map[history.NodeID][]versions{}
 	for _, id := range c.order {
-		if err := launches[id].Validate(); err != nil {
-			return nil, fmt.Errorf("%s: %w", id, err)
-		}
 		for _, p := range launches[id].Processes {
-			source := fmt.Sprintf("%q", append([]string{p.Image, p.Build, p.Binary, p.Upgrade}, p.Pack...))
+			source := sourceOf(p)
 			if _, ok := prepared[source]; !ok {
 				v, err := c.versionsOf(ctx, p, opts)
 				if err != nil {
@@ -131,6 +146,7 @@ func (c *Cluster) createProgram(ctx context.Context, n *node, p cluster.Process,
 	n.programs = append(n.programs, prog)
 	err := c.createContainer(ctx, n, p, images.old, prog.container)
 	if err == nil && images.new != "" {
+		p.Binary = p.Upgrade
 		err = c.createContainer(ctx, n, p, images.new, prog.inactiveContainer())
 	}
 	return err
@@ -138,7 +154,7 @@ func (c *Cluster) createProgram(ctx context.Context, n *node, p cluster.Process,
 
 // createContainer creates a container for process p in the node's network namespace.
 //
-// If p is given as a binary, the container has no privileges and can write only to its data directory.
+// If p is given as a binary, the container is confined; see [Cluster.confine].
 // Otherwise it has the usual privileges of "docker run". Most images need those privileges, because they
 // start as root, chown their data and then switch to another user.
 func (c *Cluster) createContainer(ctx context.Context, n *node, p cluster.Process, image, name string) error {
@@ -155,17 +171,44 @@ func (c *Cluster) createContainer(ctx context.Context, n *node, p cluster.Proces
 		LogConfig:   logConfig(),
 	}
 	if p.Binary != "" {
-		config.User = fmt.Sprintf("%d:%d", nobody, nobody)
-		config.WorkingDir = dataDir // as for a local process
-		host.CapDrop = []string{"ALL"}
-		host.SecurityOpt = []string{"no-new-privileges"}
-		host.ReadonlyRootfs = true
+		if err := c.confine(ctx, n, p, config, host); err != nil {
+			return err
+		}
 	}
 	_, err := c.cli.ContainerCreate(ctx, config, host, nil, nil, name)
 	if err != nil || p.Binary != "" {
 		return err
 	}
 	return c.makeDataWritable(ctx, name)
+}
+
+// confine configures the container of a binary. It has no privileges, and can write only to its node's data directory and
+// temporary folders.
+func (c *Cluster) confine(
+	ctx context.Context, n *node, p cluster.Process, config *container.Config, host *container.HostConfig,
+) error {
+	config.User = fmt.Sprintf("%d:%d", c.sandbox.uid, nobody)
+	config.WorkingDir = dataDir // as for a local process
+	config.Entrypoint = c.sandbox.entrypoint(p)
+	host.CapDrop = []string{"ALL"}
+	host.SecurityOpt = []string{"no-new-privileges"}
+	host.ReadonlyRootfs = true
+
+	for i, folder := range c.sandbox.tempFolders {
+		// For a node's further containers, the daemon returns the existing volume.
+		name := fmt.Sprintf("%s.tmp-%d", c.volumeName(n), i)
+		if _, err := c.cli.VolumeCreate(ctx, volume.CreateOptions{Name: name, Labels: c.nodeLabels(n)}); err != nil {
+			return fmt.Errorf("make the volume for %s: %w", folder, err)
+		}
+		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: folder})
+	}
+
+	if c.sandbox.mounts != nil {
+		host.Mounts = append(host.Mounts, c.sandbox.mounts...)
+		// SELinux would deny access to the mounts, unless the user's files were relabelled.
+		host.SecurityOpt = append(host.SecurityOpt, "label=disable")
+	}
+	return nil
 }
 
 // logConfig selects a log driver from which a program's log can be read back. The daemon's default driver may not
@@ -198,7 +241,7 @@ func (c *Cluster) writeFiles(ctx context.Context, n *node, files map[string]stri
 	var archive bytes.Buffer
 	tw := tar.NewWriter(&archive)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := writeEntry(tw, &tar.Header{Name: name, Mode: 0o666, Uid: nobody, Gid: nobody},
+		if err := writeEntry(tw, &tar.Header{Name: name, Mode: 0o666, Uid: c.sandbox.uid, Gid: nobody},
 			[]byte(files[name])); err != nil {
 			return err
 		}

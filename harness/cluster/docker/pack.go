@@ -18,6 +18,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/child"
 )
 
 // packRecipe returns a recipe for an image that runs the local binary p.Binary. The image holds the binary,
@@ -31,21 +32,20 @@ func packRecipe(ctx context.Context, p cluster.Process) (recipe, error) {
 	if err != nil {
 		return recipe{}, err
 	}
+	if child.IsScript(path) || len(p.Pack) == 0 && runsScript(p) {
+		return recipe{}, unavailableImagef("a script needs files that its image would lack; " +
+			"pass --runtime local, or name an image, or name the interpreter as the binary and list all files in pack")
+	}
 	loader, err := interpreter(path)
 	if err != nil {
 		return recipe{}, err
 	}
-	if len(p.Pack) == 0 && runsScript(p) {
-		return recipe{}, unavailableImagef("%s is an interpreter, and a container would lack its library and your program; "+
-			"pass --runtime local, or name an image that has both, or list their files in pack", filepath.Base(path))
-	}
 
-	files := map[string]bool{path: true}
-	for _, extra := range p.Pack {
-		if err := addGlob(extra, files); err != nil {
-			return recipe{}, err
-		}
+	files, err := packedFiles(p)
+	if err != nil {
+		return recipe{}, err
 	}
+	files[path] = true
 	if loader != "" {
 		libraries, err := sharedLibraries(ctx, loader, path, slices.Collect(maps.Keys(files)))
 		if err != nil {
@@ -54,7 +54,23 @@ func packRecipe(ctx context.Context, p cluster.Process) (recipe, error) {
 		libraries[loader] = true
 		maps.Copy(files, libraries)
 	}
-	return recipeForFiles(path, files), nil
+
+	r := recipe{name: packedImage, files: map[string]string{}, entry: imagePath(path), env: libraryPath(files)}
+	for file := range files {
+		r.files[imagePath(file)] = file
+	}
+	return r, nil
+}
+
+// packedFiles returns the set of files that p.Pack names.
+func packedFiles(p cluster.Process) (map[string]bool, error) {
+	files := map[string]bool{}
+	for _, pattern := range p.Pack {
+		if err := addGlob(pattern, files); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
 }
 
 // Some interpreters cannot even start without their library. Others lack only a script that is a file of this machine.
@@ -73,24 +89,24 @@ func runsScript(p cluster.Process) bool {
 	return needsLibrary.MatchString(name) || needsScript.MatchString(name) && slices.ContainsFunc(p.Args, isLocalFile)
 }
 
-// recipeForFiles returns the recipe for an image that holds just the given files of this machine, and has the
-// given entry point.
-func recipeForFiles(entry string, files map[string]bool) recipe {
-	r := recipe{name: packedImage, files: map[string]string{}, entry: imagePath(entry)}
-	folders := map[string]bool{}
+// libraryPath returns the variable that lets the dynamic loader search the given folders, and find the libraries among
+// the files. No ld.so.cache lists those. The result is empty if there is no folder to search.
+func libraryPath(files map[string]bool, folders ...string) []string {
+	found := map[string]bool{}
 	for file := range files {
-		r.files[imagePath(file)] = file
-		if strings.Contains(filepath.Base(file), ".so") {
-			folders[filepath.Dir(file)] = true
+		if isLibrary(file) {
+			found[filepath.Dir(file)] = true
 		}
 	}
-	if len(folders) > 0 {
-		// Tell the dynamic loader where the libraries are. The image has no ld.so.cache, so the loader would
-		// otherwise search only its built-in directories.
-		r.env = []string{"LD_LIBRARY_PATH=" + strings.Join(slices.Sorted(maps.Keys(folders)), ":")}
+
+	folders = append(folders, slices.Sorted(maps.Keys(found))...)
+	if len(folders) == 0 {
+		return nil
 	}
-	return r
+	return []string{"LD_LIBRARY_PATH=" + strings.Join(folders, ":")}
 }
+
+func isLibrary(path string) bool { return strings.Contains(filepath.Base(path), ".so") }
 
 // imagePath converts a host path to a path in an image: C:\bin\etcd becomes /bin/etcd.
 func imagePath(path string) string {
@@ -140,6 +156,8 @@ func addTree(path string, into map[string]bool) error {
 	})
 }
 
+const notLinuxAdvice = "pass --runtime local, or build it for Linux, as Senkei does for a Go program under package"
+
 // interpreter returns the path of an executable's dynamic loader, or "" if it is statically linked.
 func interpreter(binary string) (string, error) {
 	exe, err := elf.Open(binary)
@@ -147,8 +165,7 @@ func interpreter(binary string) (string, error) {
 		return "", err
 	}
 	if err != nil {
-		return "", unavailableImagef("it is not a Linux executable; for a script, pass --runtime local, or name the " +
-			"interpreter as the binary, and list the script and the interpreter's own files in pack")
+		return "", unavailableImagef("it is not a Linux executable; %s", notLinuxAdvice)
 	}
 	defer exe.Close()
 	for _, p := range exe.Progs {

@@ -28,8 +28,7 @@ const (
 	// address, so all nodes can use the same numbers.
 	firstPort = 7000
 	dataDir   = "/data"
-	// The UID and GID of the Unix user "nobody", which runs the programs given as Process.Binary. To let them
-	// write to the data volume, the image makes dataDir belong to this user.
+	// The UID and GID of the Unix user "nobody", which by default runs the programs given as Process.Binary.
 	nobody = 65534
 	// createTimeout limits how long the daemon may take to create the resources of one node. Making an image has no
 	// time limit.

@@ -114,6 +114,9 @@ func (d *Description) process(name string, p *Process, s standing, o Options) (c
 		started.Build, before = d.path(p.Build.text), p.ImageArgs
 	}
 	if started.Binary != "" {
+		if filepath.IsAbs(d.folder) { // a built-in description has no folder
+			started.Folder = d.folder
+		}
 		for _, path := range p.Pack {
 			started.Pack = append(started.Pack, d.path(path.text))
 		}

@@ -21,8 +21,8 @@ import (
 	"senkei/internal/run/systems"
 )
 
-// Auto is the default value of --runtime. It selects Docker if the daemon answers, and the local runtime
-// otherwise.
+// Auto is the default value of --runtime. It selects Docker if the daemon answers and can run the store's binaries, and
+// the local runtime otherwise.
 const Auto = "auto"
 
 // All returns the runtimes that start their own nodes.
@@ -109,6 +109,8 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 		wanted, why = "docker", "the Docker daemon answers"
 		if err := docker.Available(ctx); err != nil {
 			wanted, why = "local", dockerapi.Summarize(err)
+		} else if err := checkRunsInContainers(s); err != nil && localRuntime(local.Options{}).CheckSupports(s) == nil {
+			wanted, why = "local", err.Error()
 		}
 	}
 	i := slices.IndexFunc(all, func(r Runtime) bool { return r.Name == wanted })
@@ -116,4 +118,14 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 		return Runtime{}, "", usage.Errorf("--runtime %q: choose one of %s", name, Choices())
 	}
 	return all[i], why, nil
+}
+
+// checkRunsInContainers returns a short reason if a binary of s cannot run in a container.
+func checkRunsInContainers(s systems.System) error {
+	for _, p := range s.BinariesInContainers() {
+		if err := docker.CheckRuns(p); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
 	"senkei/history"
+	"senkei/internal/base/child"
 	"senkei/internal/base/usage"
 	"senkei/internal/compose/services"
 	"senkei/nemesis"
@@ -114,8 +115,30 @@ func (s System) PackagesToBuild(runtime string) []declared.Package {
 func (s System) IsReference() bool { return s.isReference }
 
 // MayHoldOldData reports whether nodes that Senkei starts on the given runtime can find data from before the run. The
-// services of a compose file may mount it, and a local process may read it from any folder.
-func (s System) MayHoldOldData(runtime string) bool { return s.Layout != nil || runtime == "local" }
+// services of a compose file may mount it, and a local process may read it from any folder. So may a script in a container,
+// from the description's folder.
+func (s System) MayHoldOldData(runtime string) bool {
+	readsHost := runtime == "docker" && slices.ContainsFunc(s.BinariesInContainers(), usesFolder)
+	return s.Layout != nil || runtime == "local" || readsHost
+}
+
+// usesFolder reports whether p is a script or is told the description's folder, and does not list its files.
+func usesFolder(p cluster.Process) bool {
+	if p.Folder == "" || len(p.Pack) > 0 {
+		return false
+	}
+	namesFolder := func(text string) bool { return strings.Contains(text, p.Folder) }
+	return child.IsScript(p.Binary) || slices.ContainsFunc(slices.Concat(p.Args, p.Env), namesFolder)
+}
+
+// BinariesInContainers returns the processes of a described store that Docker would start from a binary of this machine.
+func (s System) BinariesInContainers() []cluster.Process {
+	if s.Description == nil || s.Layout != nil || s.IsRunning() {
+		return nil
+	}
+	all := Processes(s.build(s.Executables, Options{Runtime: "docker"}))
+	return slices.DeleteFunc(all, func(p cluster.Process) bool { return p.Binary == "" })
+}
 
 // IsRunning reports whether s is an existing cluster, which Senkei connects to but does not start.
 func (s System) IsRunning() bool {

@@ -1,0 +1,215 @@
+package docker
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/docker/docker/api/types/mount"
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/clustertest"
+	"senkei/harness/cluster/live"
+	"senkei/history"
+)
+
+// makeHome creates a home folder with the given files, in which "~" stands for that folder. A text that begins with "->"
+// makes a link. Only their owner may read the files.
+func makeHome(t *testing.T, files map[string]string) string {
+	home := filepath.Join(t.TempDir(), "home")
+	for name, text := range files {
+		path, text := filepath.Join(home, name), strings.ReplaceAll(text, "~", home)
+		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+
+		switch target, isLink := strings.CutPrefix(text, "->"); {
+		case isLink:
+			require.NoError(t, os.Symlink(target, path))
+		case strings.HasPrefix(text, "#!"):
+			require.NoError(t, os.WriteFile(path, []byte(text), 0o700))
+		default:
+			require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
+		}
+	}
+	return home
+}
+
+func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
+	files := map[string]string{
+		".ssh/key": "", ".cargo/credentials.toml": "", ".local/share/keyring": "", "notes": "", "store.py": "",
+		".cargo/bin/server":        "#!/bin/sh",
+		".pyenv/shims/snake":       "#!/bin/sh",
+		".pyenv/versions/3/lib/os": "",
+		".nvm/v1/bin/knot":         "#!/bin/sh",
+		".nvm/v1/lib/module":       "",
+		".local/bin/knot":          "->../../.nvm/v1/bin/knot",
+		".venv/bin/snake":          "->/bin/sh",
+		".venv/pyvenv.cfg":         "home = ~/.pyenv/versions/3/bin\n",
+		"by-env":                   "#!/usr/bin/env snake\nknot",
+		"my store/start":           "#!/bin/sh\n# no snake\ncat ~/notes; exec knot",
+		"my store/module":          "",
+	}
+	home := makeHome(t, files)
+	t.Setenv("PATH", home+"/.local/bin:"+home+"/.pyenv/shims")
+
+	for name, test := range map[string]struct {
+		process cluster.Process
+		sees    []string
+	}{
+		"a description at home": {
+			cluster.Process{Binary: "/bin/sh", Folder: home, Args: []string{home + "/store.py", "--dir=" + home}},
+			[]string{"store.py"},
+		},
+		"a description in /":    {cluster.Process{Binary: "/bin/sh", Folder: "/", Args: []string{"/run", "/var"}}, nil},
+		"a description in /tmp": {cluster.Process{Binary: "/bin/sh", Folder: "/tmp"}, nil},
+		"pack":                  {cluster.Process{Binary: "/bin/sh", Pack: []string{home + "/not*"}}, []string{"notes"}},
+		"cargo":                 {cluster.Process{Binary: home + "/.cargo/bin/server"}, []string{".cargo/bin/server"}},
+		"a shim behind env": {
+			cluster.Process{Binary: home + "/by-env"},
+			[]string{"by-env", ".pyenv/shims/snake", ".pyenv/versions/3/lib/os"},
+		},
+		"a virtual environment": {
+			cluster.Process{Binary: home + "/.venv/bin/snake"},
+			[]string{".venv/bin/snake", ".venv/pyvenv.cfg", ".pyenv/versions/3/lib/os"},
+		},
+		"a start script": {
+			cluster.Process{Binary: home + "/my store/start", Folder: home + "/my store"},
+			[]string{"my store/start", "my store/module", ".nvm/v1/bin/knot", ".nvm/v1/lib/module"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			view := newHostView(os.Geteuid(), []string{home})
+			require.NoError(t, view.addProcess(t.Context(), test.process, nil))
+			mounts, shown, err := view.mounts(t.TempDir())
+			require.NoError(t, err)
+			for _, m := range mounts {
+				require.True(t, m.ReadOnly)
+				shown = append(shown, m.Target)
+			}
+
+			for file := range files {
+				require.Equal(t, slices.Contains(test.sees, file), isWithin(filepath.Join(home, file), shown...), file)
+			}
+			require.False(t, isWithin("/run/docker.sock", shown...))
+			require.False(t, isWithin("/var/lib/docker", shown...))
+		})
+	}
+}
+
+func TestAHomeInASystemFolderStaysHidden(t *testing.T) {
+	opt := makeHome(t, map[string]string{"jenkins/key": "", "store/server": ""})
+	view := newHostView(os.Geteuid(), []string{opt + "/jenkins"})
+	view.addSystemFolder(opt)
+
+	mounts, _, err := view.mounts(t.TempDir())
+	require.NoError(t, err)
+	mounts = slices.DeleteFunc(mounts, func(m mount.Mount) bool { return !isWithin(m.Target, opt) })
+	require.Len(t, mounts, 1)
+	require.Equal(t, opt+"/store", mounts[0].Target)
+}
+
+func TestARemoteDaemonRunsOnlyWhatCanBePacked(t *testing.T) {
+	folder := makeHome(t, map[string]string{"start": "#!/bin/sh", "settings": ""})
+	t.Setenv("DOCKER_HOST", listen(t, home(t), "daemon", &sharedDaemon{}))
+	require.ErrorContains(t, CheckRuns(cluster.Process{Binary: folder + "/start"}), "cannot mount")
+
+	server := cluster.Process{Binary: "/bin/cat", Folder: folder}
+	require.NoError(t, CheckRuns(server))
+	server.Args = []string{"--config=" + folder + "/settings"}
+	require.ErrorContains(t, CheckRuns(server), "cannot mount")
+	server.Pack = []string{folder + "/settings"}
+	require.NoError(t, CheckRuns(server))
+
+	c := &Cluster{order: []history.NodeID{"n1"}}
+	s, err := c.newSandbox(t.Context(), map[history.NodeID]cluster.Launch{"n1": {Processes: []cluster.Process{server}}}, "")
+	require.NoError(t, err)
+	require.Empty(t, s.mounts)
+	require.Contains(t, s.files, folder+"/settings")
+}
+
+// scriptSystem runs a script in place of another system's nodes. They count as ready at once.
+type scriptSystem struct {
+	cluster.System
+	script cluster.Process
+}
+
+func (s scriptSystem) Launch(cluster.Endpoint) cluster.Launch {
+	return cluster.Launch{Processes: []cluster.Process{s.script}}
+}
+
+func (scriptSystem) Ready(context.Context, cluster.Node) error { return nil }
+
+const confinedScript = `#!/usr/bin/env sh
+can() { "$@" >/dev/null 2>&1 || echo "cannot $*"; }
+cannot() { "$@" >/dev/null 2>&1 && echo "can $*"; }
+here=$(dirname "$0")
+
+can awk 1 "$here/module"
+can tool
+can id -un
+can touch /data/file /tmp/file /var/tmp/file "$HOME/file"
+can grep 'CapBnd:.0*$' /proc/self/status
+can grep 'NoNewPrivs:.1' /proc/self/status
+
+cannot test "$(id -u)" = 0
+cannot test -r /etc/shadow
+cannot test -e /var/run/docker.sock
+cannot test -e ~/.ssh
+for folder in / /usr /etc "$here" ~/.tool/lib; do cannot test -w "$folder"; done
+
+echo done
+exec sleep 1000
+`
+
+func TestAScriptRunsConfined(t *testing.T) {
+	r := newRuns(t)
+	home := makeHome(t, map[string]string{
+		".ssh/key":        "",
+		".tool/bin/tool":  "#!/bin/sh\ntest -e ~/.tool/lib/part",
+		".tool/lib/part":  "",
+		"bin/tool":        "->../.tool/bin/tool",
+		"my store/module": "",
+		"my store/start":  confinedScript,
+		"next":            "#!/bin/sh\nls /data/file /tmp/file && echo upgraded; exec sleep 1000",
+	})
+	require.NoError(t, os.Chmod(home+"/my store", 0o700))
+	require.NoError(t, os.Chmod(home+"/.tool/lib", 0o777)) // only the mount protects it
+	script := cluster.Process{
+		Binary: home + "/my store/start", Folder: home + "/my store", Upgrade: home + "/next",
+		Args: []string{"/etc/shadow"}, Env: []string{"PATH=/usr/bin:/bin:" + home + "/bin"},
+	}
+	if err := CheckRuns(script); err != nil {
+		t.Skip(err)
+	}
+
+	c := startOneNode(t, r, scriptSystem{clustertest.System(t), script})
+	awaitLog := func(end string) (log string) {
+		err := live.Poll(t.Context(), createTimeout, statePollInterval, func(ctx context.Context) error {
+			log = c.Said(ctx, "n1", 100)
+			if !strings.HasSuffix(log, end) {
+				return os.ErrNotExist
+			}
+			return nil
+		})
+		require.NoError(t, err, log)
+		return log
+	}
+	require.Equal(t, "done", awaitLog("done"))
+
+	require.NoError(t, c.Terminate(t.Context(), "n1"))
+	if slices.ContainsFunc(initPrograms, isProgram) {
+		s, err := c.state(t.Context(), c.nodes["n1"].programs[0])
+		require.NoError(t, err)
+		require.Equal(t, 128+15, s.ExitCode, "ended by SIGTERM")
+	}
+
+	require.NoError(t, c.Upgrade(t.Context(), cluster.New, "n1"))
+	require.NoError(t, c.Restart(t.Context(), "n1"))
+	awaitLog("upgraded")
+
+	require.NoError(t, c.Close())
+	require.Empty(t, r.leftovers(t))
+}
