@@ -1,6 +1,6 @@
 # Three real servers that run raft.py:
 #
-#     senkei run raft.yaml --runtime local
+#     senkei run raft.yaml
 #
 # Copy this file next to your own program, and change the name of the program below.
 system: my-raft

@@ -46,12 +46,11 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 
 	for _, path := range namedPaths(p) {
 		// An argument alone does not open a file that is closed to the nodes' user, unless it belongs to the description.
-		how := ifReadable
 		if filepath.Dir(path) == p.Folder || showsFolder && isWithin(filepath.Clean(path), p.Folder) {
-			how = orCopy
+			v.addPart(path)
 		}
-		if v.add(path, how) && isRegular(path) {
-			v.addCommands(ctx, p, commandsOf(path))
+		if v.add(path, ifReadable) && isRegular(path) {
+			v.addScriptNeeds(ctx, p, path)
 		}
 	}
 	for _, text := range slices.AppendSeq(slices.Clone(p.Args), maps.Values(files)) {
@@ -59,6 +58,9 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 	}
 
 	packed, err := packedFiles(p)
+	if err != nil {
+		return err
+	}
 	for _, path := range p.Pack {
 		v.add(path, orPack) // a folder is cheaper to mount than to pack
 	}
@@ -68,7 +70,7 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 			v.addProgram(ctx, p, path)
 		}
 	}
-	return err
+	return nil
 }
 
 // namedPaths returns the absolute paths in the arguments and variables of p, as in PATH, --flag=PATH and PATH:PATH.
@@ -138,7 +140,7 @@ func (v *hostView) addProgram(ctx context.Context, p cluster.Process, path strin
 		return
 	}
 	v.programs[path] = true
-	v.addInstalled(path)
+	v.addPart(path)
 
 	// A link has an installation of its own if it is the python of a virtual environment.
 	for link := range linksTo(path) {
@@ -151,7 +153,7 @@ func (v *hostView) addProgram(ctx context.Context, p cluster.Process, path strin
 	loader, err := interpreter(path)
 	switch {
 	case err != nil:
-		v.addCommands(ctx, p, commandsOf(path))
+		v.addScriptNeeds(ctx, p, resolved)
 	case loader == "" && !isLibrary(path):
 		return // a static executable
 	default:
@@ -168,8 +170,16 @@ func (v *hostView) addProgram(ctx context.Context, p cluster.Process, path strin
 	v.addInstallation(filepath.Dir(resolved))
 }
 
-// addInstalled shows a part of an installation. The system's files keep their protection.
-func (v *hostView) addInstalled(path string) {
+// addScriptNeeds shows the programs that a script starts, and the modules beside it.
+func (v *hostView) addScriptNeeds(ctx context.Context, p cluster.Process, path string) {
+	v.addCommands(ctx, p, commandsOf(path))
+	if slices.Contains([]string{".py", ".js", ".mjs", ".ts", ".rb"}, filepath.Ext(path)) {
+		v.addPart(filepath.Dir(path))
+	}
+}
+
+// addPart shows a part of a program, through a copy if necessary. The system's files keep their protection.
+func (v *hostView) addPart(path string) {
 	how := orCopy
 	if resolved, _ := filepath.EvalSymlinks(path); isWithin(resolved, systemFolders...) {
 		how = ifReadable
@@ -186,7 +196,7 @@ func (v *hostView) addInstallation(programs string) {
 
 	switch name {
 	case "shims": // a version manager such as pyenv chooses the program only when it runs
-		v.addInstalled(prefix)
+		v.addPart(prefix)
 
 	case "bin", "sbin":
 		parts := []string{"lib", "lib64", "libs", "libexec", "pyvenv.cfg"}
@@ -196,7 +206,7 @@ func (v *hostView) addInstallation(programs string) {
 			parts = append(parts, name, "share", "conf")
 		}
 		for _, part := range parts {
-			v.addInstalled(filepath.Join(prefix, part))
+			v.addPart(filepath.Join(prefix, part))
 		}
 	}
 }

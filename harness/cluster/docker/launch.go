@@ -52,7 +52,7 @@ func (c *Cluster) startLaunches(ctx context.Context, agentRef string, opts Optio
 		}
 		return c.awaitReady(ctx, n)
 	})
-	return c.sandbox.explain(err)
+	return c.adviseOnFiles(ctx, err)
 }
 
 // sourceOf returns a key that is equal for processes with the same images.

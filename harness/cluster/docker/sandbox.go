@@ -17,6 +17,7 @@ import (
 	"github.com/docker/docker/api/types/mount"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/child"
 )
@@ -115,8 +116,9 @@ func (c *Cluster) newSandbox(
 		}
 	}
 
+	// A static executable without a description's folder, such as the reference node, needs no mounts.
 	s := emptySandbox(temp)
-	i := slices.IndexFunc(binaries, binary.mayReadHost)
+	i := slices.IndexFunc(binaries, func(b binary) bool { return b.Folder != "" || !isStatic(b.Binary) })
 	if i < 0 {
 		return s, s.pack(ctx, binaries)
 	}
@@ -155,10 +157,10 @@ func (c *Cluster) tryMounts(ctx context.Context, mounts []mount.Mount, image str
 	return err
 }
 
-// mayReadHost is false for a static executable without a description's folder, such as the reference node.
-func (b binary) mayReadHost() bool {
-	loader, err := interpreter(b.Binary)
-	return b.Folder != "" || loader != "" || err != nil
+// isStatic reports whether path is a statically linked executable.
+func isStatic(path string) bool {
+	loader, err := interpreter(path)
+	return loader == "" && err == nil
 }
 
 // absolute returns the absolute form of path, or path itself if the working directory is gone.
@@ -254,10 +256,10 @@ func (s *sandbox) recipe(p cluster.Process) recipe {
 // entrypoint returns the command that starts p, or nil for the entry point of its image.
 //
 // A container's first process ignores every signal for which it has no handler, even its own SIGKILL. Scripts rarely have
-// handlers, so they run below an init process.
+// handlers, so a described program that may be a script or an interpreter runs below an init process.
 func (s *sandbox) entrypoint(p cluster.Process) []string {
 	i := slices.IndexFunc(initPrograms, isProgram)
-	if s.mounts == nil || i < 0 || !needsHostFiles(p) {
+	if s.mounts == nil || i < 0 || p.Folder == "" || isStatic(p.Binary) {
 		return nil
 	}
 	return []string{initPrograms[i], "--", absolute(p.Binary)}
@@ -267,12 +269,14 @@ func (s *sandbox) entrypoint(p cluster.Process) []string {
 var fileComplaint = regexp.MustCompile(
 	`(?i)no such file|not ?found|no module named|cannot (find|open|load)|can't (open|locate)|permission denied|read-only file`)
 
-// explain adds advice to the error of a first start, if the log that it quotes complains about a file.
-func (s *sandbox) explain(err error) error {
-	if s.mounts == nil || !errors.Is(err, cluster.ErrExited) || !fileComplaint.MatchString(err.Error()) {
+// adviseOnFiles adds advice to the error of a first start, if a node has exited and a log complains about a file.
+func (c *Cluster) adviseOnFiles(ctx context.Context, err error) error {
+	complains := func(id history.NodeID) bool { return fileComplaint.MatchString(c.Said(ctx, id, live.LogTailLines)) }
+	if c.sandbox.mounts == nil || !errors.Is(err, cluster.ErrExited) || !slices.ContainsFunc(c.order, complains) {
 		return err
 	}
+
 	return fmt.Errorf("%w\nIn its container, a binary runs as user %d, and can write only to {{.Data}} and /tmp. It sees the "+
 		"system folders, and the description's folder unless that is a home folder or a shared one. If it lacks a file, or "+
-		"may not read one, list that under pack", err, s.uid)
+		"may not read one, list that under pack", err, c.sandbox.uid)
 }

@@ -40,6 +40,7 @@ func makeHome(t *testing.T, files map[string]string) string {
 func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 	files := map[string]string{
 		".ssh/key": "", ".cargo/credentials.toml": "", ".local/share/keyring": "", "notes": "", "store.py": "",
+		"source/main.py": "", "source/module.py": "",
 		".cargo/bin/server":        "#!/bin/sh",
 		".pyenv/shims/snake":       "#!/bin/sh",
 		".pyenv/versions/3/lib/os": "",
@@ -66,7 +67,11 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 		"a description in /":    {cluster.Process{Binary: "/bin/sh", Folder: "/", Args: []string{"/run", "/var"}}, nil},
 		"a description in /tmp": {cluster.Process{Binary: "/bin/sh", Folder: "/tmp"}, nil},
 		"pack":                  {cluster.Process{Binary: "/bin/sh", Pack: []string{home + "/not*"}}, []string{"notes"}},
-		"cargo":                 {cluster.Process{Binary: home + "/.cargo/bin/server"}, []string{".cargo/bin/server"}},
+		"a script outside the description's folder": {
+			cluster.Process{Binary: "/bin/sh", Args: []string{home + "/source/main.py"}},
+			[]string{"source/main.py", "source/module.py"},
+		},
+		"cargo": {cluster.Process{Binary: home + "/.cargo/bin/server"}, []string{".cargo/bin/server"}},
 		"a shim behind env": {
 			cluster.Process{Binary: home + "/by-env"},
 			[]string{"by-env", ".pyenv/shims/snake", ".pyenv/versions/3/lib/os"},

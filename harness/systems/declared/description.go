@@ -76,10 +76,10 @@ type Promise struct {
 type Process struct {
 	Image      Word          `yaml:"image" doc:"an image that the Docker daemon has"`
 	Build      Word          `yaml:"build" doc:"a folder with a Dockerfile"`
-	Binary     Word          `yaml:"binary" doc:"a local executable, by its path or by its name in PATH; Docker gets it with its shared libraries in an image of its own"`
+	Binary     Word          `yaml:"binary" doc:"a local executable or script, by its path or by its name in PATH; in a container it sees the system folders and this file's folder"`
 	Package    Word          `yaml:"package" doc:"a Go main package to build: a folder such as ./cmd/server, or an import path in the module around this file; --runtime sim needs it"`
 	Tags       []Word        `yaml:"tags" doc:"build tags for the package, in addition to those in GOFLAGS"`
-	Pack       []Word        `yaml:"pack" doc:"other files and folders that the binary needs in that image; patterns such as /usr/lib/store/*/bin name several"`
+	Pack       []Word        `yaml:"pack" doc:"other files and folders that the binary needs in a container; patterns such as /usr/lib/store/*/bin name several"`
 	ImageArgs  []Text        `yaml:"image-args" doc:"leading arguments when it is started from an image, such as the program if the image has no entry point"`
 	Args       []Text        `yaml:"args" doc:"its arguments, as templates"`
 	Env        Ordered[Text] `yaml:"env" doc:"its environment, as templates"`

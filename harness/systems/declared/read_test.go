@@ -72,7 +72,7 @@ func TestADescriptionSaysHowEachNodeIsStarted(t *testing.T) {
 	require.NoError(t, l.Validate())
 	require.Equal(t, []cluster.Process{{
 		Name: "server", Binary: "/bin/true", Args: []string{"--listen=127.0.0.1:1", "--peers=x:4 x:6 "},
-		Env: []string{"NAME=a"},
+		Env: []string{"NAME=a"}, Folder: "/folder",
 	}}, l.Processes)
 	require.Equal(t, map[string]string{"tiny.conf": "port 1\n"}, l.Files)
 	require.NoError(t, sys.Launch(cluster.Endpoint{}).Validate(), "the empty endpoint will do")

@@ -41,7 +41,7 @@ type Executables struct {
 	// Versions holds the versions with which the processes first start, if their description asks for them. It is nil
 	// until the executables have been found or built.
 	Versions map[string]string
-	// If Pack is true, the store's binaries on this machine are packed into the containers and run there. By
+	// If Pack is true, the store's binaries on this machine run in the containers. By
 	// default, containers run the store's Docker image.
 	Pack bool
 }
