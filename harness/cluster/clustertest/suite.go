@@ -173,9 +173,10 @@ func (f *fixture) testOffers() {
 		offered := slices.ContainsFunc(i.of, func(can cluster.Capability) bool { return f.offers.Lacks(can) == nil })
 		// A cluster must implement an interface exactly when its runtime offers the matching capability.
 		//
-		// The clock interfaces are an exception: a cluster may implement them although the capability is not
-		// offered. That happens, for example, on a machine that does not allow setting clocks.
-		if offered || !slices.Contains([]cluster.Capability{cluster.CanSetClocks, cluster.CanReadClocks}, i.of[0]) {
+		// A cluster may implement a few although the capability is not offered, because that depends on the machine's
+		// rights over clocks, or on how the nodes know each other.
+		conditional := []cluster.Capability{cluster.CanSetClocks, cluster.CanReadClocks, cluster.CanSwapAddresses}
+		if offered || !slices.Contains(conditional, i.of[0]) {
 			f.Equal(offered, i.has(f.c), "%v", i.of)
 		}
 	}
