@@ -62,6 +62,11 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 			healTimeout, strings.Join(r.injector.Held(), ", "))
 		return nil
 	}
+
+	// A run does not owe its scenes, and so not the expectations of those that it never reached.
+	r.test.Expect = slices.DeleteFunc(r.test.Expect, func(e expect.Expectation) bool {
+		return p.Schedule[e.Step-1].Scene != "" && !slices.Contains(r.injector.Fired(), e.Step)
+	})
 	if err := r.injector.EndCrashes(); err != nil {
 		return err
 	}
@@ -124,6 +129,9 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		}
 		if since, stalled := r.injector.Stalled(); stalled {
 			calmSince = since
+		}
+		if r.test.Profile == "" && r.injector.Bypass() != "" { // a hunt's script cannot be played
+			return true
 		}
 		return calmSince > 0 || r.injector.PlayedOut() || lostANode() || r.nodesHaveExited()
 	}

@@ -49,6 +49,7 @@ func (t Test) Settings() Test {
 	t.OrderTrial = nil
 	t.Outages = nil
 	t.Missed = nil
+	t.Bypass = ""
 	t.Fired = nil
 	t.PartialFaults = nil
 	t.Kept = nil

@@ -262,6 +262,8 @@ type Test struct {
 	Symptoms []string `json:"symptoms,omitempty"`
 	// Missed lists the schedule steps that were not applied, each with the reason.
 	Missed []string `json:"missed,omitempty"`
+	// Bypass describes how the nodes evaded a network fault of a scene, if they did.
+	Bypass string `json:"bypass,omitempty"`
 	// Fired has the number of a schedule step, from 1, for each time that it took effect as planned.
 	Fired []int `json:"fired,omitempty"`
 	// If a simulation violated an invariant, this field describes the violation.

@@ -27,6 +27,8 @@ type Draws struct {
 
 	// takeoverLimit is how long a scene waits for a [Takeover]. It is 0 if there can be none, or none can be seen.
 	takeoverLimit time.Duration
+	// promisedFailover is the time within which a majority must serve on its own, or 0 if the store does not promise that.
+	promisedFailover time.Duration
 
 	// isBrisk asks for short pauses, because many scenes are to fit into one minute.
 	isBrisk bool

@@ -54,6 +54,9 @@ func readFromIsolatedLeader(d *Draws, startDelay Event, _ int) Schedule {
 func readFromPausedLeader(d *Draws, startDelay Event, firstStep int) Schedule {
 	pause := Step{After: Events{startDelay, d.rejoined(), Write, quiesce}, Load: LateReads, Fault: Pause{leader}}
 	pause = d.untilTakeover(pause, someWrites...)
+	if !d.canHave("partition") {
+		return Schedule{pause}
+	}
 
 	isolation := Step{
 		After: Events{OfStep(firstStep, Holds)}, Load: LateReads, Fault: isolate(Targets{Spec: SameAs(firstStep)}),

@@ -54,7 +54,9 @@ func TestADayOfScenesFitsIntoASchedule(t *testing.T) {
 		})
 		require.NoError(t, err)
 		require.LessOrEqual(t, len(s), stepsMax, m.Name)
-		require.Greater(t, len(s), stepsMax/(sceneStepsMax+2), m.Name)
+		if !m.scenes[0].once {
+			require.Greater(t, len(s), stepsMax/(sceneStepsMax+2), m.Name)
+		}
 	}
 }
 

@@ -100,17 +100,28 @@ func probeLinks(
 	// Two nodes may have a direct connection that bypasses the link on which we injected the fault. Our test
 	// packets would then be affected, but the nodes' own traffic would not. So the probe must fail if there is
 	// such a connection.
-	bypassed := func(r cluster.LinkResult) bool { return want == InForce && r.Around != "" }
-	if slices.ContainsFunc(results, bypassed) {
-		text += "; --runtime docker leaves no way around"
+	for _, r := range results {
+		if want == InForce && r.Around != "" {
+			return "", &BypassError{Link: r.Link, Around: r.Around}
+		}
 	}
 	return probeAll(results, text, func(r cluster.LinkResult) (string, bool, error) {
-		if bypassed(r) {
-			return fmt.Sprintf("%s and %s talk past the link, %s", r.Link.From, r.Link.To, r.Around), false, nil
-		}
 		return describeLinkResult(r, t.Bytes >= bandwidthProbeBytes), matches(r), nil
 	})
 }
+
+// A BypassError means that two nodes reach each other past the link on which faults are injected. It wraps
+// [ErrProbeMismatch].
+type BypassError struct {
+	Link   cluster.Link
+	Around string // see [cluster.LinkResult]
+}
+
+func (e *BypassError) Error() string {
+	return fmt.Sprintf("%s and %s talk past the link, %s; --runtime docker leaves no way around", e.Link.From, e.Link.To, e.Around)
+}
+
+func (e *BypassError) Unwrap() error { return ErrProbeMismatch }
 
 // probeDisks checks whether a disk fault is in force on each node. The look callback examines one node's
 // disk. It returns a description, and true if the disk is faulty.

@@ -21,7 +21,7 @@ type scene struct {
 
 	request      string   // the maintenance request that the scene sends, if any
 	kinds        []string // kinds of fault that the scene requires
-	optionalKind string   // a kind that it plays only if there are enough nodes
+	optionalKind string   // a kind that it goes without if that is skipped, even if it is one of kinds
 	nodesMin     int      // 0 if the kinds of fault decide
 	// needs lists the capabilities that the scene requires beyond those of its kinds.
 	needs []cluster.Capability
@@ -30,6 +30,8 @@ type scene struct {
 	needsStatus bool
 	// restarts is set if the scene makes sense only if killed nodes return. Any other scene kills at most the leader, once.
 	restarts bool
+	// once is set if a schedule ends with the scene, because the end of the run must not cut it short.
+	once bool
 	// furtherSteps is the number of steps that the scene may have beyond sceneStepsMax.
 	furtherSteps int
 
@@ -59,7 +61,7 @@ const sceneStepsMax = 4
 
 // lacks returns the reason why the scene cannot be played on the cluster that p describes, or nil if it can.
 func (s scene) lacks(p Profile) error {
-	if p.Skip.CoversScene(s.name) || slices.Contains(p.Skip, s.optionalKind) {
+	if p.Skip.CoversScene(s.name) {
 		return ErrSkipped
 	}
 	if p.CrashStop && s.restarts {
@@ -76,6 +78,9 @@ func (s scene) lacks(p Profile) error {
 		}
 	}
 	for _, name := range s.kinds {
+		if name == s.optionalKind && slices.Contains(p.Skip, name) {
+			continue
+		}
 		kind, err := p.Kinds.Named(name)
 		switch {
 		case err != nil:
@@ -131,6 +136,9 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 			next = d.Turn("scene", len(possible))
 		}
 		s = possible[next].appendTo(s, d, at)
+		if possible[next].once {
+			break
+		}
 		at += (mean/2 + time.Duration(rng.Int64N(int64(mean)))).Truncate(planRounding)
 	}
 	return s, nil
@@ -164,10 +172,14 @@ const scriptWarmUp = time.Second
 
 func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 	voters := p.view().voters()
-	return &Draws{
+	d := &Draws{
 		Rand: rng, Nodes: len(voters), voters: voters, candidates: p.view().leaderNodes(), hold: p.Hold,
 		absence: p.Absence, cycles: map[string][]int{}, canHave: p.has, takeoverLimit: p.takeoverLimit(),
 	}
+	if p.MajorityServes {
+		d.promisedFailover = p.Recover
+	}
+	return d
 }
 
 // takeoverLimit returns the value for Draws.takeoverLimit. No single fault may take more than a quarter of the run.

@@ -5,12 +5,12 @@ import "slices"
 // This file is the registry of scenes. Everything that lists scenes or takes the name of one goes through it, so a name
 // that Senkei prints works in every input. A scene comes from one of three sources:
 //
-//   - The built-in scenes are those of protocolScenes, recoveryScenes and addressScenes. To add one, append it to its
-//     list. A scene of the protocol also needs a place in the order of package hunt.
+//   - The built-in scenes are those of protocolScenes, recoveryScenes and addressScenes, and availabilityScene. To add
+//     one, append it to its list. A scene of the protocol also needs a place in the order of package hunt.
 //   - Each maintenance request of a store has a few scenes; see scenesOf.
 //   - Each disk call has crash points, whose names describe them in full; see [CrashScene]. They are too many to list.
 
-var builtInScenes = slices.Concat(protocolScenes, recoveryScenes, addressScenes)
+var builtInScenes = slices.Concat(protocolScenes, recoveryScenes, addressScenes, []scene{availabilityScene})
 
 // Scenes returns the built-in fault scenarios. A scenario is a short sequence of faults that protocol events
 // trigger, such as "kill the leader, then cut off its successor". Each is returned as a [Mix] that repeats the

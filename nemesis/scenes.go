@@ -234,11 +234,12 @@ var protocolScenes = []scene{
 		steps:   readFromIsolatedLeader,
 	},
 	{
-		name:    "pause-leader-reads",
-		id:      "napper",
-		summary: "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
-		kinds:   []string{"pause", "partition"},
-		steps:   readFromPausedLeader,
+		name:         "pause-leader-reads",
+		id:           "napper",
+		summary:      "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
+		kinds:        []string{"pause", "partition"},
+		optionalKind: "partition",
+		steps:        readFromPausedLeader,
 	},
 	{
 		name:         "kill-follower-twice",
@@ -346,7 +347,7 @@ var protocolScenes = []scene{
 				{After: Events{OfStep(firstStep, Over), d.drawDelay(300, 1000)}, For: d.drawLongHold(),
 					Fault: Pause{d.Targets()}},
 			}
-			if d.Nodes < 2 {
+			if d.Nodes < 2 || !d.canHave("partition") {
 				return s
 			}
 			return append(s, Step{

@@ -62,6 +62,7 @@ func systemCheckCommand() *cobra.Command {
 	cmd.Flags().StringArrayVar(&o.Set, "set", nil, runcommand.SetUsage)
 	cmd.Flags().StringArrayVar(&o.Binaries, "binary", nil,
 		"start a process from a local executable, as `NAME=PATH`; may be given several times")
+	cmd.Flags().Bool("verbose", false, "print every request and answer")
 	runcommand.AddComposeFlags(cmd.Flags(), &o)
 	return cmd
 }
@@ -96,9 +97,9 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	var found trial.Findings
 	if rt.Name == harness.Virtual {
 		printBuilding(cmd.ErrOrStderr(), sys)
-		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, starting)
+		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, isVerbose(cmd), starting)
 	} else {
-		found, err = setupcheck.CheckDescription(ctx, sys, rt, out, starting)
+		found, err = setupcheck.CheckDescription(ctx, sys, rt, out, isVerbose(cmd), starting)
 	}
 
 	// A description may pass on real nodes and fail in a simulation, or the other way round, as with fixed ports.

@@ -33,8 +33,10 @@ func checkSimulated(t *testing.T, code int, description string, set ...string) s
 func TestFollowersThatRefusePassASimulatedCheck(t *testing.T) {
 	for _, description := range []string{peerStore, peerStoreProgram} {
 		out := checkSimulated(t, 0, description)
-		require.Contains(t, out, "The same node, started again")
+		require.Contains(t, out, "The killed node, started again")
+		require.Contains(t, out, "A partition: took effect")
 		require.NotContains(t, out, "NOTE")
+		require.LessOrEqual(t, strings.Count(out, "\n"), 24, "it fits one screen")
 	}
 }
 

@@ -92,6 +92,10 @@ const inconclusiveTimeout = time.Minute
 // what the probe observed. If that text is empty and there was no error, there is nothing to report, except that a
 // healing is complete.
 func (inj *Injector) reportProbe(s *step, want nemesis.Wanted, saw string, failure error) error {
+	if bypass, ok := errors.AsType[*nemesis.BypassError](failure); ok && s.Scene != "" {
+		inj.scenes.bypass = bypass.Error()
+	}
+
 	sawNothing := saw == "" && failure == nil
 	if inj.onProbe == nil || sawNothing && want != nemesis.Healed {
 		return nil

@@ -39,6 +39,7 @@ type sceneScheduler struct {
 	lastActive time.Duration // the last time that a fault of the current scene was active or due
 	over       bool          // the current scene has ended, and the store has served since
 	completed  []string      // the names of the plays in which every fault came into force
+	bypass     string        // see Injector.Bypass
 }
 
 // scene is a short fault scenario: a group of steps in the fault schedule that are scheduled as a unit.
@@ -256,6 +257,9 @@ func (inj *Injector) recordBehaviour(event string, node history.NodeID) {
 
 // Played returns the names of the scenes that were played to their end, with every fault in force, in order.
 func (inj *Injector) Played() []string { return inj.scenes.completed }
+
+// Bypass describes how the nodes have evaded a network fault of a scene. It returns "" if they have not.
+func (inj *Injector) Bypass() string { return inj.scenes.bypass }
 
 // PlayedOut reports whether the schedule consisted of scenes, all of them are over, and the store has served since.
 func (inj *Injector) PlayedOut() bool {

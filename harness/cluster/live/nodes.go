@@ -58,6 +58,9 @@ const (
 	// machine can take minutes.
 	readyTimeout      = 3 * time.Minute
 	readyPollInterval = 10 * time.Millisecond
+	// After slowStartTime, a cluster's first start is polled only at slowPollInterval. In a simulation, the polls are most
+	// of the cost of a node that waits for ever, such as a single one that wants peers.
+	slowStartTime, slowPollInterval = 10 * time.Second, 500 * time.Millisecond
 	// attemptTimeout limits each attempt that [Poll] makes. It must be longer than the time that a node needs
 	// to handle a request. Otherwise Poll could abandon a request that is still in progress, and the
 	// abandoned request could take effect after a later one.
@@ -225,6 +228,7 @@ func Poll(ctx context.Context, within, every time.Duration, ask func(ctx context
 	defer cancel()
 	pause := time.NewTicker(every)
 	defer pause.Stop()
+	began := time.Now()
 	var last error
 	for {
 		once, cancel := context.WithTimeout(ctx, attemptTimeout)
@@ -240,6 +244,9 @@ func Poll(ctx context.Context, within, every time.Duration, ask func(ctx context
 		// An interrupted call usually reports only a timeout. Do not let that hide an earlier error.
 		if cutShort := ctx.Err() != nil || !time.Now().Before(deadline); last == nil || !cutShort {
 			last = err
+		}
+		if ctx.Value(firstStartKey{}) != nil && time.Since(began) > slowStartTime {
+			pause.Reset(max(every, slowPollInterval))
 		}
 		select {
 		case <-pause.C:

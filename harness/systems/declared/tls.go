@@ -14,7 +14,7 @@ import (
 	"senkei/harness/systems/declared/internal/ca"
 )
 
-// TLS describes how HTTP and gRPC connections are encrypted. The server's certificate is always verified.
+// TLS describes how HTTP and gRPC connections are encrypted.
 //
 // Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
 type TLS struct {
@@ -24,6 +24,7 @@ type TLS struct {
 	Cert       Word   `yaml:"cert" doc:"a PEM file with the client's certificate"`
 	Key        Word   `yaml:"key" doc:"a PEM file with the key of that certificate"`
 	ServerName Word   `yaml:"server-name" doc:"the name that the servers' certificates must have; the host that is asked if absent"`
+	Verify     Word   `yaml:"verify" doc:"false accepts any certificate from the servers, such as a self-signed one" words:"true false"`
 	Ports      []Word `yaml:"ports" doc:"the ports that speak TLS; the clients' port if absent"`
 }
 
@@ -58,7 +59,10 @@ func (d *Description) loadTLS() error {
 	case len(t.Ports) == 0:
 		d.tls.ports = []string{d.port(&Question{})}
 	}
-	d.tls.config = &tls.Config{ServerName: t.ServerName.text}
+	if t.Verify.isFalse() && t.CA.text != "" {
+		return t.Verify.errorf("verify: false trusts every certificate: leave out either it or ca")
+	}
+	d.tls.config = &tls.Config{ServerName: t.ServerName.text, InsecureSkipVerify: t.Verify.isFalse()}
 	if !t.Generate.isTrue() {
 		return d.readCertificates(t)
 	}

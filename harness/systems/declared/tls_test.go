@@ -68,6 +68,8 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 		{"ca: ca.pem, server-name: n9, " + identity, "", history.Failed},
 		{"ca: other.pem, " + identity, "", history.Failed},
 		{identity, "", history.Failed},
+		{"verify: true, " + identity, "", history.Failed},
+		{"verify: false, " + identity, "", history.OK},
 		{"ca: ca.pem", "", history.Unknown},
 		{"enabled: false, ca: ca.pem, " + identity, "", history.Unknown},
 		{"ports: [peer], ca: ca.pem, " + identity, "", history.Unknown},
@@ -95,6 +97,7 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 func TestTLSMistakesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		tinyWith("tls: {ca: none.pem}"):                              "ca: open ",
+		tinyWith("tls: {verify: false, ca: a.pem}"):                  "either it or ca",
 		tinyWith("tls: {cert: a.pem}"):                               "add key",
 		tinyWith("tls: {ports: [admin]}"):                            `unknown port "admin"`,
 		tinyWith("tls: {generate: true, ca: a.pem}"):                 "leave out ca",

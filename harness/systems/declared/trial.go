@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/nemesis"
 )
 
 // This file implements a trial: a short test of the YAML file in which a user describes a store. A mistake in
@@ -20,7 +21,7 @@ import (
 //
 // A trial runs fixed sequences of operations on a healthy node, and compares each result with a model (see
 // trial_scripts.go). It then pauses, kills and restarts a node, and checks that the operations are given the
-// right outcomes (see trial_crash.go).
+// right outcomes (see trial_crash.go). Last, it tries a partition.
 
 const (
 	// healthyTimeout is the operation timeout on a healthy node. silentTimeout is the operation timeout on an
@@ -37,15 +38,15 @@ const (
 // example, it reads a register both when it is empty and when it holds a value. It logs how each response was
 // classified.
 type Trial struct {
-	// Brief logs only the operations that lead up to a problem or a note, and the number of all in each section.
+	// Brief logs one line for each section, and only the operations that lead up to a problem or a note.
 	Brief bool
 
-	withheld   [][]string // the lines of the latest operations that Brief has kept from the log
-	operations int        // in the current section, if Brief is set
+	section section
 
 	d          *Description
 	o          Options
-	w          io.Writer
+	out        io.Writer
+	w          io.Writer // out, except while attempts go unlogged
 	problems   []string
 	suspicions []string // the problems that may be bugs in the store
 	exchanges  []Exchange
@@ -63,12 +64,13 @@ type Trial struct {
 
 	minLatency map[operationKind]time.Duration
 	hasServed  bool // an operation of a script has succeeded
+	hasChanged bool // a change has succeeded, in a script or not
 	hasCrashed bool // a node was killed, and the store should have recovered or be about to
-	// lost is the node that was killed for good, under the promise crash-stop.
+	// lost is the node that is down. Under the promise crash-stop, it stays so.
 	lost history.NodeID
 	// waitedInVain is set if the store has not served within its time, since the latest start of a node.
 	waitedInVain bool
-	stopped      bool // the client program failed to start, or a node exited
+	stopped      bool // the client program failed to start, a node exited, or the store never served
 }
 
 // triedObject is an object in the store, such as a register, that we have used to try out the operations in the
@@ -91,6 +93,7 @@ func NewTrial(d *Description, o Options, w io.Writer) *Trial {
 	return &Trial{
 		d:          d,
 		o:          o,
+		out:        w,
 		w:          w,
 		reported:   map[string]bool{},
 		answers:    map[string]int{},
@@ -107,8 +110,7 @@ func (t *Trial) System() cluster.System {
 		t.exchanges = append(t.exchanges, e)
 		t.answers[e.Answer]++
 	}
-	w := t.w // t.w is replaced while attempts go unlogged
-	o.Waits = func(text string) { fmt.Fprintf(w, "  %s\n", textfmt.Escape(t.d.redact(text))) }
+	o.Waits = func(text string) { fmt.Fprintf(t.out, "  %s\n", textfmt.Escape(t.d.redact(text))) }
 	t.sys = New(t.d, o)
 	return t.sys
 }
@@ -124,30 +126,11 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	t.cluster = c
 	roles := cluster.RolesOf(c)
 	t.problems = append(t.problems, t.d.unsoundFailRules()...)
-	t.checkLeader(ctx, roles.LeaderNodes())
-	if t.reported["leader"] && t.d.Clients.Of.text == "leader" {
-		t.logHeading("Nothing else was tried, because clients need the leader.")
-		return t.problems, nil
-	}
-	t.at = t.chooseNode(ctx, roles)
-	if t.reportExits(ctx) {
+	if !t.checkHealthyCluster(ctx, roles) {
 		t.logHeading("Nothing else was tried.")
 		return t.problems, nil
 	}
-	t.logHeading("A healthy node:")
-	t.awaitService(ctx)
-	for _, s := range scripts {
-		if !t.stopped {
-			t.runScript(ctx, s)
-		}
-		if t.stopped {
-			t.logHeading("Nothing else was tried.")
-			return t.problems, nil
-		}
-	}
-	t.checkFollowers(ctx)
-	t.checkChanges(ctx)
-	t.checkReplicas(ctx)
+
 	defer t.warnIfSlow()
 	if err := t.checkClientNode(ctx, c, roles); err != nil {
 		return nil, err
@@ -158,7 +141,62 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	if err := t.checkSupportingRoles(ctx, c); err != nil {
 		return nil, err
 	}
+	t.checkPartition(ctx)
 	return t.problems, nil
+}
+
+// checkHealthyCluster makes the checks that need no fault, and reports whether faults are worth trying.
+func (t *Trial) checkHealthyCluster(ctx context.Context, roles cluster.Roles) bool {
+	t.checkLeader(ctx, roles.LeaderNodes())
+	if t.reported["leader"] && t.d.Clients.Of.text == "leader" {
+		t.quoteLogs(ctx)
+		return false
+	}
+	t.at = t.chooseNode(ctx, roles)
+	if t.reportExits(ctx) {
+		return false
+	}
+
+	t.logHeading("A healthy node:")
+	t.awaitService(ctx)
+	for i := 0; i < len(scripts) && !t.stopped; i++ {
+		t.runScript(ctx, scripts[i])
+	}
+	if t.stopped || len(t.tried) > 0 && !t.hasServed {
+		t.quoteLogs(ctx)
+		return false
+	}
+
+	t.checkFollowers(ctx)
+	t.checkChanges(ctx)
+	t.checkPrograms(ctx)
+	t.checkReplicas(ctx)
+	return !t.stopped
+}
+
+// checkPartition briefly cuts all links between the nodes, and notes if a run could not confirm that. This is no mistake
+// in the description, which may work on another runtime.
+func (t *Trial) checkPartition(ctx context.Context) {
+	nodes := t.survivors(t.cluster.Nodes())
+	if _, err := cluster.As[cluster.Network](t.cluster); err != nil || len(nodes) < 2 {
+		return
+	}
+
+	t.logHeading("A partition:")
+	partition := nemesis.Partition{Shape: nemesis.Halves, Groups: slices.Collect(slices.Chunk(nodes, 1))}
+	err := partition.Inject(ctx, t.cluster)
+	if err == nil {
+		_, err = nemesis.Confirm(ctx, t.cluster, partition, nemesis.InForce)
+	}
+	if bypass, ok := errors.AsType[*nemesis.BypassError](err); ok {
+		err = bypass
+	}
+
+	if err := cmp.Or(err, partition.Heal(ctx, t.cluster)); err != nil {
+		t.logRemark("NOTE: partitions will not work here: %v", err)
+		return
+	}
+	t.logResult("took effect", "")
 }
 
 // Suspicions returns those problems of [Trial.Run] that may be bugs in the store, and not in its description.
@@ -174,7 +212,7 @@ func (t *Trial) inner() *System {
 // checkLeader checks the leader query by polling until all nodes agree on one leader.
 func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 	l, ok := t.sys.(leaderSystem)
-	if !ok {
+	if !ok || t.reported["leader"] {
 		return
 	}
 	var reports []string
@@ -213,15 +251,12 @@ func (t *Trial) checkLeader(ctx context.Context, nodes []history.NodeID) {
 		}
 		return len(claims) == 1 && leaders[claims[0]]
 	}
-	t.logHeading("Who leads:")
-	if t.reported["leader"] {
-		t.logf("  not tried again, as the nodes did not agree before")
-		return
-	}
+	t.logTopic("Who leads:")
 	agreed := t.await(ctx, func() string { return "one leader: " + strings.Join(reports, "; ") }, agree)
+	t.waitedInVain = !agreed
 	switch answers := strings.Join(reports, "; "); {
 	case agreed:
-		t.logf("  %s", answers)
+		t.logResult("one leader", answers)
 	case t.hasCrashed: // the same rule has worked before
 		t.reportNoRecovery("the nodes agreed on a leader before %s, but not after it: %s. %s",
 			t.crashName("the"), answers, t.unlessSlow())
@@ -316,8 +351,6 @@ func (t *Trial) checkOperation(
 	blame := func(symptom, hint string) { t.blame(ctx, client, o, op, symptom, hint) }
 	expectsAbsent := in.F == history.CAS && in.Expect == history.Absent
 	switch {
-	case errors.Is(err, cluster.ErrNotLeader) && !t.hasServed && t.waitedInVain:
-		t.reportNoLeader(o, in.F)
 	case op.Outcome == history.Unknown:
 		blame(" on a healthy node counts as info", ": "+t.unknownOutcomeHint(o, in.F, err))
 		o.accept(op)
@@ -363,6 +396,7 @@ func (t *Trial) invoke(
 		out, err = client.Invoke(one, in)
 		if err == nil {
 			t.recordLatency(o, in.F, time.Since(began))
+			t.hasChanged = t.hasChanged || !in.ReadOnly()
 		}
 	}
 	words := strings.TrimSpace(fmt.Sprintf("%s %s %s", o, in.F, string(in.Value)))

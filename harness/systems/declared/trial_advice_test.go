@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -55,6 +56,60 @@ func TestTrialRestartsNoNodeOfACrashStopStore(t *testing.T) {
 	wrong, told = runTrial(t, &fakeStore{forgets: true}, from, to)
 	require.Empty(t, wrong, told)
 	require.Contains(t, told, "n1 is no minority")
+}
+
+func TestTrialDemandsWritesWithANodeDownOnlyIfPromised(t *testing.T) {
+	wrong, told := runTrial(t, &fakeStore{hasN3: true, needsAll: true}, "", "")
+	require.Empty(t, wrong, told)
+	require.Contains(t, told, "NOTE: no write succeeded")
+
+	for _, promise := range []string{"available: majority", "crash: crash-stop"} {
+		from, to := "linearizable}", "linearizable, "+promise+"}"
+		wrong, _ = runTrial(t, &fakeStore{hasN3: true, needsAll: true}, from, to)
+		require.Len(t, wrong, 1)
+		require.Contains(t, wrong[0], "no write succeeded after the loss of n1")
+
+		wrong, told = runTrial(t, &fakeStore{hasN3: true}, from, to)
+		require.Empty(t, wrong, told)
+		require.Contains(t, told, "writes succeed")
+	}
+}
+
+func TestTrialQuotesTheLogsAndBlamesNoRuleIfNothingIsServed(t *testing.T) {
+	const from = "answers: [{status: 200, is: ok}"
+	for _, rule := range []string{"{status: 503, is: info}", "{status: 503, is: fail}", "{status: 400, is: fail}"} {
+		wrong, told := runTrial(t, &fakeStore{neverServes: true}, from, from+", "+rule)
+		require.Len(t, wrong, 1)
+		require.Regexp(t, "never served.*503 no quorum", wrong[0])
+		require.Regexp(t, "(?s)n1 knows no peer.*n2 knows no peer.*Nothing else was tried", told)
+		require.NotContains(t, told, "rule")
+	}
+}
+
+func TestTrialNotesThatPartitionsWillNotWork(t *testing.T) {
+	for bypasses, want := range map[bool]string{false: "took effect", true: "will not work here: n1 and n2 talk past"} {
+		wrong, told := runTrial(t, &fakeStore{bypasses: bypasses}, "", "")
+		require.Empty(t, wrong, told)
+		require.Contains(t, told, want)
+	}
+}
+
+func TestTrialRunsAWorkloadProgramWithoutObjects(t *testing.T) {
+	const assert = `echo '{"antithesis_assert": {"message": "it adds up", "assert_type": "always", "hit": true, "condition": %t} }'`
+	const awaitFinal = "read stop; read final; "
+	objects := fakeStoreDescription[strings.Index(fakeStoreDescription, "objects:"):]
+
+	for script, want := range map[string]string{
+		awaitFinal + fmt.Sprintf(assert, true):  "held: it adds up",
+		awaitFinal + fmt.Sprintf(assert, false): "SUSPECT: .*it adds up",
+		awaitFinal:                              "WRONG: .*no check",
+		"echo no such module >&2; exit 1":       "WRONG: .*no such module",
+	} {
+		wrong, told := runTrial(t, &fakeStore{hasN3: true}, objects, fmt.Sprintf("workload: {run: [sh, -c, %q]}\n", script))
+		require.Regexp(t, want, told)
+		require.Equal(t, strings.HasPrefix(want, "held"), len(wrong) == 0, told)
+		require.Contains(t, told, "took effect")
+	}
 }
 
 func TestTrialMovesOnIfOnlyTheLeaderServes(t *testing.T) {

@@ -35,13 +35,17 @@ func (t *Trial) checkClientNode(ctx context.Context, c cluster.Cluster, roles cl
 		return err
 	}
 	t.invokeAll(ctx, t.checkKilled)
-	if t.isCrashStop() {
-		t.checkSurvivors(ctx, roles)
+
+	t.lost = id
+	t.checkSurvivors(ctx, roles)
+	if t.isCrashStop() || t.stopped {
 		return nil
 	}
+	t.lost = ""
 
-	t.logHeading("The same node, started again with its data:")
+	t.logHeading("The killed node, started again with its data:")
 	if t.restart(ctx, k, id) {
+		t.logResult("ready", "")
 		t.checkRecovery(ctx, roles)
 	}
 	return nil

@@ -154,12 +154,3 @@ func (t *Trial) proposeLeaderClients() {
 		t.logf("    - {%s}", strings.Join(append(conditions, "is: "+notLeader), ", "))
 	}
 }
-
-// reportNoLeader stops the trial, because every node has answered not-leader to the operation f, for as long as the store
-// may take to elect a leader. The description has understood those answers, so it needs no further rule.
-func (t *Trial) reportNoLeader(o *triedObject, f history.Func) {
-	t.reportSuspicion("%s %s: no node leads, as each that answers says not-leader%s. %s, the nodes' arguments do not "+
-		"join them into one cluster, or not-leader is also said of the leader's answer",
-		o.object, f, t.quoteFinalExchange(), t.unlessSlow())
-	t.stopped = true
-}

@@ -20,11 +20,11 @@ func (t *Trial) checkReplicas(ctx context.Context) {
 	if !t.d.hasReplicas() || t.stopped || t.reported["replicas"] {
 		return
 	}
-	t.logHeading("The replicas:")
+	t.logTopic("The replicas:")
 	problems := len(t.problems)
 	defer func() { t.reported["replicas"] = len(t.problems) > problems }()
 	before, ok := t.awaitOneState(ctx)
-	if !ok || t.hasCrashed || t.tryChange(ctx, t.at) != nil {
+	if !ok || t.hasCrashed || t.probes == 0 || t.tryChange(ctx, t.at) != nil {
 		return
 	}
 	var after cluster.ReplicaState
@@ -82,7 +82,7 @@ func (t *Trial) awaitOneState(ctx context.Context) (_ cluster.ReplicaState, agre
 	case failure != nil:
 		t.reportProblem("replicas: %v", failure)
 	case agreed:
-		t.logf("  %s", answers)
+		t.logResult("equal hashes", answers)
 		return states[0], true
 	case slices.ContainsFunc(states, hasOtherIndex):
 		t.logf("  NOTE: the replicas were never seen at one index, so a run may compare little: %s", answers)

@@ -1,11 +1,15 @@
 package declared
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
+	"senkei/harness/cluster"
+	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
 
@@ -48,6 +52,35 @@ func (t *Trial) report(label, text string) (recorded bool) {
 	return true
 }
 
+// quotedLogLines is the number of lines that are quoted from the end of a running node's log.
+const quotedLogLines = 8
+
+// quoteLogs shows the end of each node's log, unless the trial is stopped: the cause is then known already.
+func (t *Trial) quoteLogs(ctx context.Context) {
+	witness, err := cluster.As[interface {
+		Said(context.Context, history.NodeID, int) string
+	}](t.cluster)
+	if err != nil || t.stopped {
+		return
+	}
+
+	for _, n := range t.cluster.Nodes() {
+		t.logf("  the end of %s's log:", n)
+		for line := range strings.Lines(cmp.Or(strings.TrimSpace(witness.Said(ctx, n, quotedLogLines)), "(empty)")) {
+			t.logf("    | %s", trimNewline(line))
+		}
+	}
+}
+
+// section holds the parts of the current section that a brief log has kept back. If nothing goes wrong, its heading
+// and its results share one line.
+type section struct {
+	heading    string
+	results    []string
+	withheld   [][]string // the lines of the latest operations
+	operations int
+}
+
 // withheldMax is the number of operations that a brief log shows before a remark. A wrong update often shows only in the
 // read that follows it.
 const withheldMax = 2
@@ -58,20 +91,21 @@ func (t *Trial) logOperation(lines []string) {
 		return
 	}
 
-	t.withheld = append(t.withheld, lines)
+	s := &t.section
+	s.withheld = append(s.withheld, lines)
 	if t.Brief {
-		t.operations++
-		t.withheld = t.withheld[max(0, len(t.withheld)-withheldMax):]
+		s.operations++
+		s.withheld = s.withheld[max(0, len(s.withheld)-withheldMax):]
 	} else {
 		t.logWithheld()
 	}
 }
 
 func (t *Trial) logWithheld() {
-	for _, line := range slices.Concat(t.withheld...) {
+	for _, line := range slices.Concat(t.section.withheld...) {
 		t.logf("%s", line)
 	}
-	t.withheld = nil
+	t.section.withheld = nil
 }
 
 // logRemark logs a line about the latest operation.
@@ -80,21 +114,53 @@ func (t *Trial) logRemark(format string, args ...any) {
 	t.logf("    "+format, args...)
 }
 
+// logResult logs a check that has passed. A full log has the details in place of the summary, if there are any.
+func (t *Trial) logResult(summary, details string) {
+	if t.Brief {
+		t.section.results = append(t.section.results, summary)
+	} else {
+		t.logf("  %s", cmp.Or(details, summary))
+	}
+}
+
 // logHeading ends the current section of the log with a line that is not indented.
 func (t *Trial) logHeading(format string, args ...any) {
 	t.endSection()
-	t.logf(format, args...)
+	t.section.heading = fmt.Sprintf(format, args...)
+}
+
+// logTopic begins the section of a check. If the check is repeated after a crash, it stays in the section of that.
+func (t *Trial) logTopic(heading string) {
+	if !t.hasCrashed {
+		t.logHeading("%s", heading)
+	}
 }
 
 func (t *Trial) endSection() {
-	if t.operations > 0 {
-		t.logf("  tried %s", textfmt.Count(t.operations, "operation"))
+	s := t.section
+	t.section = section{}
+	if s.operations > 0 {
+		s.results = append(s.results, "tried "+textfmt.Count(s.operations, "operation"))
 	}
-	t.withheld, t.operations = nil, 0
+
+	switch {
+	case len(s.results) > 0:
+		t.logf("%s %s", cmp.Or(s.heading, " "), strings.Join(s.results, ", "))
+	case strings.HasSuffix(s.heading, ":"):
+		t.logf("%s no request to try", s.heading)
+	case s.heading != "":
+		t.logf("%s", s.heading)
+	}
 }
 
-// logf logs one line. The line may quote a server's response, so logf masks secrets and escapes characters
-// that are unsafe on a terminal.
-func (t *Trial) logf(format string, args ...any) {
-	fmt.Fprintln(t.w, textfmt.Escape(t.d.redact(fmt.Sprintf(format, args...))))
+func (t *Trial) logf(format string, args ...any) { t.logTo(t.w, fmt.Sprintf(format, args...)) }
+
+// logTo logs one line, below its heading. The line may quote a server's response, so logTo masks secrets and escapes
+// characters that are unsafe on a terminal.
+func (t *Trial) logTo(w io.Writer, line string) {
+	if heading := t.section.heading; heading != "" {
+		t.section.heading = ""
+		t.logTo(t.out, heading)
+	}
+	fmt.Fprintln(w, textfmt.Escape(t.d.redact(line)))
 }

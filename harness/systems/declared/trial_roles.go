@@ -25,7 +25,6 @@ func (t *Trial) checkSupportingRoles(ctx context.Context, c cluster.Cluster) err
 }
 
 func (t *Trial) checkSupportingNode(ctx context.Context, c cluster.Cluster, id history.NodeID) error {
-	t.logf("  %s serves", id)
 	if p, err := cluster.As[cluster.Pauser](c); err == nil {
 		if err := p.Pause(ctx, id); err != nil {
 			return err
@@ -33,7 +32,7 @@ func (t *Trial) checkSupportingNode(ctx context.Context, c cluster.Cluster, id h
 		if err := p.Resume(ctx, id); err != nil {
 			return err
 		}
-		t.logf("  %s was paused and resumed", id)
+		t.logResult("paused and resumed", "")
 	}
 	k, err := cluster.As[cluster.Killer](c)
 	if err != nil || t.isCrashStop() { // the store has lost a node for good already
@@ -48,7 +47,7 @@ func (t *Trial) checkSupportingNode(ctx context.Context, c cluster.Cluster, id h
 		t.reportProblem("ready: %s does not run, and counts as ready: is that the node that was asked?", id)
 	}
 	if t.restart(ctx, k, id) {
-		t.logf("  %s was killed, and serves again", id)
+		t.logResult("killed and restarted", "")
 	}
 	return nil
 }

@@ -26,6 +26,9 @@ type fakeStore struct {
 	cluster.Cluster
 	hasN3        bool
 	forgets      bool
+	needsAll     bool // no node serves while one is down
+	neverServes  bool
+	bypasses     bool          // the nodes talk past their links
 	cannotRejoin bool          // a restart fails
 	lags         int           // after a restart, so many reads find nothing
 	exits        bool          // n2 has exited
@@ -77,6 +80,21 @@ func (s *fakeStore) Exited(_ context.Context, n history.NodeID) error {
 	return nil
 }
 
+func (*fakeStore) Said(_ context.Context, n history.NodeID, _ int) string {
+	return string(n) + " knows no peer"
+}
+
+func (*fakeStore) Cut(context.Context, []cluster.Link) error  { return nil }
+func (*fakeStore) Mend(context.Context, []cluster.Link) error { return nil }
+
+func (s *fakeStore) TestLinks(_ context.Context, links []cluster.Link, _ cluster.LinkTest) ([]cluster.LinkResult, error) {
+	result := cluster.LinkResult{Link: links[0]}
+	if s.bypasses {
+		result.Around = "by their own ports"
+	}
+	return []cluster.LinkResult{result}, nil
+}
+
 // ServeHTTP answers every compare-and-set with 200, and a delete of nothing with 404.
 func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	time.Sleep(s.slow)
@@ -84,6 +102,10 @@ func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	if s.down && (!s.hasN3 || r.URL.RawQuery == "n1") {
 		panic(http.ErrAbortHandler)
+	}
+	if (s.neverServes || s.needsAll && s.down) && r.URL.Path != "/status" {
+		http.Error(w, "no quorum", http.StatusServiceUnavailable)
+		return
 	}
 	held, exists := s.values[r.URL.Path]
 	if s.onlyN2 && r.URL.RawQuery == "n1" && r.URL.Path != "/status" {
@@ -209,7 +231,9 @@ func runTrial(t *testing.T, s *fakeStore, from, to string) (wrong []string, told
 	server := httptest.NewServer(s)
 	defer server.Close()
 	var out strings.Builder
-	trial := NewTrial(read(t, text), Options{}, &out)
+	d := read(t, text)
+	d.folder = t.TempDir()
+	trial := NewTrial(d, Options{}, &out)
 	sys := trial.System()
 	for _, id := range s.Nodes() {
 		require.NoError(t, sys.Ready(t.Context(), cluster.Node{

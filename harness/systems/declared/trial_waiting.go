@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/textfmt"
 )
 
 // This file holds the parts of a Trial that wait: for the store to serve, and for a copy to catch up. Waiting
@@ -24,8 +24,7 @@ const (
 	// refusalsMax is how often in a row a node must refuse, while another serves, to count as a follower that
 	// serves nobody.
 	refusalsMax = 4
-	// A wait is announced once it has lasted for firstNotice, and again after each noticeInterval.
-	firstNotice    = time.Second
+	// A wait is announced within briefTimeout, and again after each noticeInterval.
 	noticeInterval = 10 * time.Second
 )
 
@@ -58,12 +57,12 @@ func (t *Trial) poll(ctx context.Context, within time.Duration, done func() bool
 // await polls for the store's time to recover. If that takes long, it says what it waits for: goal returns a phrase
 // such as "n1 to serve".
 func (t *Trial) await(ctx context.Context, goal func() string, done func() bool) bool {
-	w, next := t.w, time.Now().Add(firstNotice)
+	next := time.Now().Add(min(briefTimeout, max(t.recoveryTime()/2, time.Second)))
 	return t.poll(ctx, t.recoveryTime(), func() bool {
 		ok := done()
 		if !ok && time.Now().After(next) {
 			next = time.Now().Add(noticeInterval)
-			fmt.Fprintf(w, "  waiting up to %v for %s\n", t.recoveryTime(), textfmt.Escape(t.d.redact(goal())))
+			t.logTo(t.out, fmt.Sprintf("  waiting up to %v for %s", t.recoveryTime(), goal()))
 		}
 		return ok
 	})
@@ -120,19 +119,21 @@ func (t *Trial) reportStartError(err error) bool {
 }
 
 // awaitService waits until t.at accepts a change. If that node keeps refusing while another one serves, as a
-// follower may, the trial moves on to the other node.
+// follower may, the trial moves on to the other node. If the store never serves, the trial stops.
 func (t *Trial) awaitService(ctx context.Context) {
-	if t.stopped || len(t.otherNodes()) == 0 || t.d.Clients.Of.text == "leader" {
+	if t.stopped {
 		return
 	}
 	began, refusals := time.Now(), 0
 	var server history.NodeID
 	var answer string
+	var err error
+	var isUnavailable bool
 	goal := func() string { return fmt.Sprintf("%s to accept a change%s", t.at.ID, answer) }
 	t.awaitFirstAnswer(ctx, goal, func() bool {
-		err := t.tryChange(ctx, t.at)
-		answer = t.quoteFinalExchange()
-		if asked := t.finalExchange().Node; err == nil && asked != "" {
+		err = t.tryChange(ctx, t.at)
+		answer, isUnavailable = t.quoteFinalExchange(), t.looksUnavailable(err)
+		if asked := t.finalExchange().Node; err == nil && asked != "" && t.d.Clients.Of.text != "leader" {
 			t.at = t.inner().node(asked) // a not-leader rule may have led to another node, whose faults matter more
 		}
 		if err == nil || t.reportStartError(err) {
@@ -140,15 +141,57 @@ func (t *Trial) awaitService(ctx context.Context) {
 			return true
 		}
 		_, isUnclear := errors.AsType[*unclearError](err)
+		mayBeMistake := isUnclear && !isUnavailable
 		server = t.findOtherServer(ctx, err)
 		if refusals++; server == "" {
 			refusals = 0
 		}
-		return refusals == refusalsMax || server == "" && isUnclear && time.Since(began) > briefTimeout
+		return refusals == refusalsMax || server == "" && mayBeMistake && time.Since(began) > briefTimeout
 	})
-	if refusals > 0 {
+
+	switch {
+	case refusals > 0:
 		t.moveTo(ctx, server)
+	case isUnavailable && !t.hasChanged:
+		t.reportNoService(ctx, err, answer)
 	}
+}
+
+// looksUnavailable reports whether err, the error of the latest operation, is one that a store gives while it cannot
+// serve. Any other error points at the description.
+func (t *Trial) looksUnavailable(err error) bool {
+	_, isUnclear := errors.AsType[*unclearError](err)
+	answer := t.finalExchange().response
+	switch {
+	case err == nil:
+		return false
+	case errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, context.DeadlineExceeded):
+		return true
+	case answer == nil:
+		return !isUnclear && !errors.Is(err, cluster.ErrClientFailed)
+	case isUnclear:
+		isServerError := answer.status >= http.StatusInternalServerError && answer.status != http.StatusNotImplemented
+		return isServerError || answer.code == "UNAVAILABLE"
+	}
+	_, looksGood := conditionsOf(*answer)
+	return !looksGood
+}
+
+// reportNoService stops the trial, because the store has accepted no change in all its time to start. err and answer
+// describe the last attempt. No rule is blamed, since none has had a healthy answer to classify.
+func (t *Trial) reportNoService(ctx context.Context, err error, answer string) {
+	symptom, cause := "no write succeeded", "the request, its port or its protocol is wrong"
+	switch {
+	case errors.Is(err, cluster.ErrNotLeader):
+		symptom, cause = "no node leads", "not-leader is also said of the leader's answer"
+	case t.d.Program != nil:
+		cause = "the client program does not reach them, or buffers its answers"
+	}
+
+	t.quoteLogs(ctx)
+	t.reportSuspicion("the cluster never served: %s%s. See the nodes' logs. %s, the nodes' arguments do not join them "+
+		"into one cluster, or %s", symptom, cmp.Or(answer, ": "+err.Error()), t.unlessSlow(), cause)
+	t.stopped = true
 }
 
 // otherNodes returns the surviving nodes that serve clients, except for t.at.
@@ -163,8 +206,13 @@ func (t *Trial) findOtherServer(ctx context.Context, err error) history.NodeID {
 	if !t.isRefusal(err) || t.d.Clients.Of.text == "leader" {
 		return ""
 	}
+	return t.findServer(ctx, healthyTimeout)
+}
+
+// findServer returns a node other than t.at that accepts a change within the given time, or "".
+func (t *Trial) findServer(ctx context.Context, within time.Duration) history.NodeID {
 	for _, n := range t.otherNodes() {
-		if t.tryChange(ctx, t.inner().node(n)) == nil {
+		if t.tryChangeWithin(ctx, t.inner().node(n), within) == nil {
 			return n
 		}
 	}
@@ -215,6 +263,10 @@ func (t *Trial) readBack(ctx context.Context, o history.Object, in history.Input
 
 // tryChange sends a node the first change that the description knows, with a new key, and logs nothing.
 func (t *Trial) tryChange(ctx context.Context, at cluster.Node) error {
+	return t.tryChangeWithin(ctx, at, healthyTimeout)
+}
+
+func (t *Trial) tryChangeWithin(ctx context.Context, at cluster.Node, within time.Duration) error {
 	for _, s := range scripts {
 		for _, step := range s.steps {
 			if step.ReadOnly() || !slices.Contains(t.sys.Functions(s.object), step.F) || !step.needsNoHistory() {
@@ -224,8 +276,11 @@ func (t *Trial) tryChange(ctx context.Context, at cluster.Node) error {
 			t.w = io.Discard
 			t.probes++
 			step.Key = fmt.Sprintf("probe%d", t.probes)
+			if step.F == history.Txn { // keep away from the rows of the script
+				step.Value = history.Transaction(writeTo(step.Key, "1"))
+			}
 			client := t.sys.Open(at, s.object)
-			_, err := t.invoke(ctx, client, s.object, step.Input, healthyTimeout)
+			_, err := t.invoke(ctx, client, s.object, step.Input, within)
 			_ = client.Close() // no request is in flight
 			t.w = w
 			return err
@@ -237,7 +292,7 @@ func (t *Trial) tryChange(ctx context.Context, at cluster.Node) error {
 // needsNoHistory reports whether the step should succeed on a new key, and changes no other.
 func (s scriptStep) needsNoHistory() bool {
 	return slices.Contains([]history.Func{
-		history.Write, history.Add, history.Append, history.Enqueue, history.Acquire, history.Generate,
+		history.Write, history.Add, history.Append, history.Enqueue, history.Acquire, history.Generate, history.Txn,
 	}, s.F)
 }
 

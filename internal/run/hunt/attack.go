@@ -111,6 +111,8 @@ func (a *Attack) isRuledOut() bool { return a.Status == Impossible || a.Status =
 
 func (a *Attack) wasPlayed() bool { return a.Status == Played }
 
+func (a *Attack) testsAvailability() bool { return a.Name == nemesis.AvailabilityScene }
+
 func (a *Attack) takesLocks() bool {
 	return slices.Contains([]history.Object{history.OnLock, history.OnFencedLock, history.OnLease}, a.object)
 }

@@ -31,6 +31,15 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 		h.addAddressSwaps(t)
 	}
 
+	// A lock may rightly stay with a client of the dead node, and then no write succeeds. Under crash-stop, every kill
+	// tests the promise.
+	if main := h.attacks[0]; t.MajorityServes && !main.takesLocks() && !h.isCrashStop {
+		h.attacks = append(h.attacks, &Attack{
+			Name: nemesis.AvailabilityScene, Workload: main.Workload, Nodes: main.Nodes, Status: NotReached,
+			stage: opening, object: main.object,
+		})
+	}
+
 	// Drawing an attack's faults shows whether it is possible.
 	for _, a := range h.attacks {
 		t.Nodes = h.System.Nodes(a.Nodes)

@@ -58,6 +58,7 @@ type fakeRun struct {
 	sceneTime   time.Duration
 	sceneLimit  int    // the number of scenes after which the run ends
 	stuck       string // a scene whose moment never comes
+	killed      string // the targets of the kill in the recorded schedule
 	violations  int    // noticed while the run is under way
 	diskCalls   []cluster.DiskCallCount
 	disksUnused bool
@@ -202,7 +203,7 @@ func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, er
 func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 	r := &fakeRun{
 		number: int(spec.Test.Seed-f.Setup.Seed) + 1, test: spec.Test, schedule: spec.Faults, disks: spec.Disks,
-		startTime: time.Second, rate: 1000, sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
+		startTime: time.Second, rate: 1000, killed: "n1", sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
 	}
 	for _, step := range r.schedule {
 		if name := nemesis.SceneName(step.Scene); name != "" && !r.has(name) {
@@ -230,7 +231,9 @@ func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 		f.mu.Lock()
 		r.began, r.neighbors = time.Now(), f.underWay
 		f.underWay++
-		f.runs = append(f.runs, r)
+		if len(spec.Faults) > 0 { // a probe is no run of the hunt
+			f.runs = append(f.runs, r)
+		}
 		f.script(r)
 		f.mu.Unlock()
 
@@ -291,17 +294,17 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 	if r.disks && r.disksUnused {
 		recorded.DisksUnused = []string{"n1"}
 	}
-	return cmp.Or(writeRun(dir, recorded), r.err)
+	return cmp.Or(writeRun(dir, recorded, r.killed), r.err)
 }
 
 // writeRun writes the files of a run that applied one kill.
-func writeRun(dir harness.Dir, t harness.Test) error {
+func writeRun(dir harness.Dir, t harness.Test, killed string) error {
 	test, err := json.Marshal(t)
 	return cmp.Or(
 		err,
 		os.MkdirAll(string(dir), 0o755),
 		os.WriteFile(filepath.Join(string(dir), "test.json"), test, 0o644),
-		os.WriteFile(filepath.Join(string(dir), "schedule.yaml"), []byte("- {at: 1s, for: 1s, fault: kill, targets: [n1]}"), 0o644),
+		os.WriteFile(filepath.Join(string(dir), "schedule.yaml"), []byte("- {at: 1s, for: 1s, fault: kill, targets: ["+killed+"]}"), 0o644),
 	)
 }
 

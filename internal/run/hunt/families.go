@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"senkei/internal/batch/tally"
+	"senkei/nemesis"
 )
 
 // A family is a fault that a hunt must have played on the described cluster to be valid, if it is possible there.
@@ -44,8 +45,19 @@ func (h *Hunt) members(f family) []*Attack {
 func (h *Hunt) missingFamilies() []family {
 	return slices.DeleteFunc(h.families(), func(f family) bool {
 		members := h.members(f)
-		return len(members) == 0 || slices.ContainsFunc(members, (*Attack).wasPlayed)
+		return len(members) == 0 || slices.ContainsFunc(members, (*Attack).wasPlayed) || slices.Contains(h.survived, f)
 	})
+}
+
+// noteSurvivedFamilies looks for kills and power cuts of all nodes among the faults of a valid run. A store that restarts
+// slowly may never get to the end of their scenes within a run, but the final reads have tested its recovery all the same.
+func (h *Hunt) noteSurvivedFamilies(applied nemesis.Schedule, nodes int) {
+	for _, f := range []family{kills, powerCuts} {
+		hitsAll := func(s nemesis.Step) bool { return s.Fault.Kind() == f.ownKind && len(nemesis.HitBy(s.Fault)) == nodes }
+		if slices.ContainsFunc(applied, hitsAll) {
+			h.survived = append(h.survived, f)
+		}
+	}
 }
 
 // warnOfImpossibleFamilies adds a warning for each family that the verdict does not cover.

@@ -28,6 +28,11 @@ func alwaysStarved(tries tally.Counts) bool {
 func (h *Hunt) addGaps() {
 	h.warnOfImpossibleFamilies()
 	h.warnOfUndecidedSwaps()
+	if h.bypass != "" {
+		h.tally.AddGap("the hunt stopped, because network faults do not work here: %s. "+
+			"To hunt without them, add --skip partition,delay", h.bypass)
+		return
+	}
 	h.addStarvingGaps()
 
 	// After an undecided run, more time would not help.

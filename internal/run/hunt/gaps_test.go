@@ -43,8 +43,8 @@ func TestAnImpossibleFamilyIsAWarning(t *testing.T) {
 
 func TestAFamilyThatIsSkippedWithAnotherIsAWarning(t *testing.T) {
 	f := newFakeHunt(t, behaves)
-	f.Setup.Skip = nemesis.Skip{"partition"}
-	require.Equal(t, []string{"Warning: --skip also leaves out every attack with a pause."}, f.run(t).Warnings)
+	f.Setup.Skip = nemesis.Skip{"kill-all-twice"}
+	require.Equal(t, []string{"Warning: --skip also leaves out every attack with a kill of all nodes."}, f.run(t).Warnings)
 }
 
 func TestAHuntAccountsForEveryAttack(t *testing.T) {
@@ -112,4 +112,29 @@ func TestAFaultThatCannotBeInjectedIsNotBlamedOnTheBudget(t *testing.T) {
 	require.Regexp(t, "failed to play a partition$", o.Summary[:strings.Index(o.Summary, ". The first")])
 	require.NotContains(t, o.Summary, "--budget")
 	require.Regexp(t, `In \d runs: A fault was not applied: the nodes talk past the link`, o.Warnings)
+}
+
+func TestSkippingPartitionsKeepsThePauses(t *testing.T) {
+	f := newFakeHunt(t, behaves)
+	f.Setup.Skip = nemesis.Skip{"partition"}
+	require.Empty(t, f.run(t).Warnings)
+	require.Contains(t, f.runs[0].schedule.Kinds(), "pause")
+	for _, r := range f.runs {
+		require.NotContains(t, r.schedule.Kinds(), "partition")
+	}
+}
+
+func TestAHuntStopsAtTheFirstBypass(t *testing.T) {
+	f := newFakeHunt(t, inRuns(func(r *fakeRun) { r.test.Bypass = "n1 and n2 talk past the link" }, 2))
+	o := f.run(t)
+	require.Equal(t, checker.Unknown, o.Status)
+	require.Contains(t, o.Summary, "n1 and n2 talk past the link")
+	require.Len(t, f.runs, 2)
+}
+
+func TestAKillOfAllNodesCountsEvenIfItsSceneNeverEnds(t *testing.T) {
+	for killed, want := range map[string]checker.Status{"n1, n2, n3": checker.Valid, "n1, n2": checker.Unknown} {
+		f := newFakeHunt(t, func(r *fakeRun) { r.stuck, r.killed = "kill-all-twice", killed })
+		require.Equal(t, want, f.run(t).Status, killed)
+	}
 }

@@ -70,6 +70,10 @@ type Hunt struct {
 	phase       phase
 	// disk is the model of the disks for the next run. It is Setup.Disk, unless the hunt has set a violation aside.
 	disk string
+	// bypass describes how the nodes have evaded a network fault. That ends the hunt.
+	bypass string
+	// survived lists the families whose fault has hit all nodes in a valid run, even if no scene was played to its end.
+	survived []family
 
 	tally tally.Tally
 	// subjects counts the runs again, with a series for each attack or, on virtual time, for each workload.

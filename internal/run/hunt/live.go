@@ -108,7 +108,7 @@ func (h *liveHunt) beginNextRun(ctx context.Context) (*run, error) {
 // as r.
 func (h *liveHunt) showsBrokenSetup(r *run) bool {
 	neverServes := r.standing != onTrial && !h.hasServed()
-	return neverServes || tally.IsMisunderstood(r.result.Checks)
+	return neverServes || h.bypass != "" || tally.IsMisunderstood(r.result.Checks)
 }
 
 // mainPhaseLimit returns for how long the next run may begin scenes. No run gets more than a third of the budget, or

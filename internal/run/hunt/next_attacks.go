@@ -78,6 +78,8 @@ func (a *Attack) sharesRunWith(b *Attack, acrossStages bool) bool {
 		return a == b // the other attack would lack that node
 	case a.swapsAddresses || b.swapsAddresses:
 		return a == b // a later restart or swap could cure a stale address
+	case a.testsAvailability() || b.testsAvailability():
+		return a == b // its run has a time limit of its own
 	case a.isUndecidedOpening() || b.isUndecidedOpening():
 		return a == b // one fault that always fails must not keep the other families from being played
 	}

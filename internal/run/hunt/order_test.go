@@ -189,3 +189,17 @@ func TestAHuntNeedsAnAttackThatIsPossible(t *testing.T) {
 	_, err := f.tryToRun(t)
 	require.ErrorContains(t, err, "--skip leaves no attack")
 }
+
+func TestAvailabilityIsTestedInTheSecondRunIfPromised(t *testing.T) {
+	f := newFakeHunt(t, behaves)
+	f.run(t)
+	require.Empty(t, f.runsWith(nemesis.AvailabilityScene))
+
+	f = newFakeHunt(t, behaves)
+	f.Setup.MajorityServes = true
+	f.run(t)
+	second := f.runs[1]
+	require.Equal(t, []string{nemesis.AvailabilityScene}, second.scenes)
+	require.NotEmpty(t, second.schedule[1].Expect)
+	require.Greater(t, time.Duration(second.test.Time), 2*second.schedule[1].For)
+}

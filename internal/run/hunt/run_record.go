@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 // record counts r, settles its tries, and learns crash points from it.
 func (h *liveHunt) record(r *run) {
 	outcome := r.outcome()
+	h.bypass = cmp.Or(h.bypass, r.test.Bypass)
 
 	// Two kinds of starved run say nothing about the store, and are not counted: one that the hunt cut short, and one
 	// whose disk faults hit nothing.
@@ -41,8 +43,11 @@ func (h *liveHunt) record(r *run) {
 		h.recordAttack(r, i, outcome)
 	}
 
+	applied, _ := r.dir.Schedule(systems.FaultKinds(h.System)) // recordReplay has reported any error
+	if outcome == tally.Passed && r.variant.nodes == h.Setup.NodeCount {
+		h.noteSurvivedFamilies(applied, len(r.test.Nodes))
+	}
 	if h.phase != found && len(r.test.DiskCalls) > 0 {
-		applied, _ := r.dir.Schedule(systems.FaultKinds(h.System)) // recordReplay has reported any error
 		h.learnCrashPoints(r.attacks[0], r.test, applied)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
+	"senkei/nemesis"
 )
 
 // This file chooses the load and the settings of a run on real nodes.
@@ -52,6 +53,9 @@ func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Du
 	setup.Time = harness.Duration(limit.Round(time.Second))
 	if first.kind != "" {
 		setup.Time = min(setup.Time, harness.Duration(time.Duration(len(attacks))*ownFaultTime))
+	}
+	if first.testsAvailability() { // an outage that is cut short would leave the run undecided
+		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(runsetup.RecoveryTime(setup.Test)))
 	}
 
 	h.chooseLoad(&setup.Test, first)

@@ -58,6 +58,9 @@ func (h *Hunt) planSweep(ctx context.Context) (seedsearch.Sweep, error) {
 	for _, f := range h.missingFamilies() {
 		w.Openings = append(w.Openings, h.members(f)[0].Name)
 	}
+	if slices.ContainsFunc(h.possibleAttacks(), (*Attack).testsAvailability) {
+		w.Openings = append(w.Openings, nemesis.AvailabilityScene)
+	}
 	_, err = w.Validate(ctx, h.System) // a hunt has no schedule, and so no notes
 	return w, err
 }

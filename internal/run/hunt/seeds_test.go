@@ -108,3 +108,9 @@ func TestASeedThatOverstaysTheBudgetIsKeptAsUndecided(t *testing.T) {
 	require.Equal(t, f.runner.Kept()[0].Dir, o.Run)
 	require.Less(t, f.took, time.Minute)
 }
+
+func TestASimulatedHuntOpensWithThePromiseOfAvailability(t *testing.T) {
+	f := newSimulatedHunt(t, 1, behaves)
+	f.Setup.MajorityServes = true
+	require.Equal(t, Played, statusOf(f.run(t), nemesis.AvailabilityScene))
+}

@@ -12,7 +12,7 @@ import (
 
 // singleNodeStartMargin is added to three times [liveHunt.startTime], to give the time in which a single node must serve
 // if the description has several.
-const singleNodeStartMargin = 25 * time.Second
+const singleNodeStartMargin = 5 * time.Second
 
 // variant is the kind of cluster that a run gets.
 type variant struct {

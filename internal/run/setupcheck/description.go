@@ -20,7 +20,7 @@ import (
 // It calls starting once the executables are ready, just before the cluster starts. From then on, it writes its
 // progress to out.
 func CheckDescription(
-	ctx context.Context, sys systems.System, rt runtimes.Runtime, out io.Writer, starting func(),
+	ctx context.Context, sys systems.System, rt runtimes.Runtime, out io.Writer, verbose bool, starting func(),
 ) (trial.Findings, error) {
 	bins, err := binaries.Find(ctx, "", rt.Name, &sys)
 	if err != nil {
@@ -38,13 +38,13 @@ func CheckDescription(
 		Run: "check-" + runtimes.NewRunName(time.Now()), Dir: dir, Agent: bins.Agent, OpTimeout: trial.OpTimeout,
 		Progress: func(line string) { fmt.Fprintf(out, "  %s\n", line) },
 	})
-	return trial.Run(ctx, sys, systems.Options{Runtime: rt.Name}, runtime, out)
+	return trial.Run(ctx, sys, systems.Options{Runtime: rt.Name}, runtime, out, verbose)
 }
 
 // CheckSimulatedDescription is like [CheckDescription], but simulates the nodes. system and set are the values of --system
 // and --set from which sys was found.
 func CheckSimulatedDescription(
-	ctx context.Context, sys systems.System, system string, set []string, out io.Writer, starting func(),
+	ctx context.Context, sys systems.System, system string, set []string, out io.Writer, verbose bool, starting func(),
 ) (trial.Findings, error) {
 	build, err := launch.NewBuild(ctx, sys, "")
 	if err != nil {
@@ -53,5 +53,5 @@ func CheckSimulatedDescription(
 	defer build.Close()
 
 	starting()
-	return build.Trial(ctx, system, set, out)
+	return build.Trial(ctx, system, set, out, verbose)
 }

@@ -33,8 +33,10 @@ func (f Findings) IsEmpty() bool { return len(f.Mistakes)+len(f.Suspicions) == 0
 func Nodes(sys systems.System) []history.NodeID { return sys.Nodes(cmp.Or(sys.Description.Nodes, 3)) }
 
 // Run tries the description of sys on a new cluster of the runtime rt. It writes its progress to out, with the store's
-// replies before each problem. sys.Description must not be nil.
-func Run(ctx context.Context, sys systems.System, o systems.Options, rt cluster.Runtime, out io.Writer) (Findings, error) {
+// replies before each problem, or all of them if verbose is set. sys.Description must not be nil.
+func Run(
+	ctx context.Context, sys systems.System, o systems.Options, rt cluster.Runtime, out io.Writer, verbose bool,
+) (Findings, error) {
 	stopCounting := systems.CountUnsolicitedResponses()
 	defer func() {
 		if n := stopCounting(); n > 0 {
@@ -43,7 +45,7 @@ func Run(ctx context.Context, sys systems.System, o systems.Options, rt cluster.
 	}()
 
 	trial, system := sys.NewTrial(o, out)
-	trial.Brief = true
+	trial.Brief = !verbose
 	c, err := rt.Start(ctx, system, history.OnRegister, Nodes(sys))
 	if err != nil {
 		return Findings{}, fmt.Errorf("start %s: %w", sys.Name, err)

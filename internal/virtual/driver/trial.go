@@ -18,7 +18,7 @@ func runTrial(
 	ctx context.Context, sys systems.System, o systems.Options, rt *runtime, show func(text string),
 ) (job.Outcome, error) {
 	log := trialLog{rt, show}
-	findings, err := trial.Run(ctx, sys, o, rt, log)
+	findings, err := trial.Run(ctx, sys, o, rt, log, rt.job.VerboseTrial)
 
 	c := rt.cluster
 	switch {

@@ -36,6 +36,8 @@ type Job struct {
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
 	// Trial asks for a trial of the store's description in place of a run. It has no Steps, and records nothing.
 	Trial bool `json:"trial,omitempty"`
+	// VerboseTrial makes the trial log every request and answer.
+	VerboseTrial bool `json:"verbose_trial,omitempty"`
 }
 
 // Step is a step of a schedule, with the two fields that the YAML of a scene's step lacks.

@@ -20,7 +20,7 @@ const trialSeed = 1
 // system and set are the values of --system and --set from which the build was made.
 //
 // If a node makes a call that cannot be simulated, Trial returns a usage error that names its place.
-func (b *Build) Trial(ctx context.Context, system string, set []string, out io.Writer) (trial.Findings, error) {
+func (b *Build) Trial(ctx context.Context, system string, set []string, out io.Writer, verbose bool) (trial.Findings, error) {
 	j, err := b.newJob(experiment.Spec{Test: harness.Test{
 		System: system, Set: set, Runtime: harness.Virtual, Seed: trialSeed, Nodes: trial.Nodes(b.system),
 		OpTimeout: harness.Duration(trial.OpTimeout),
@@ -28,7 +28,7 @@ func (b *Build) Trial(ctx context.Context, system string, set []string, out io.W
 	if err != nil {
 		return trial.Findings{}, err
 	}
-	j.Trial = true
+	j.Trial, j.VerboseTrial = true, verbose
 	j.Test.System = system // the log quotes it, and the job is not stored
 
 	dir, err := b.TempRun()

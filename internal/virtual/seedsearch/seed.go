@@ -52,6 +52,9 @@ const (
 // singleNodeOneIn says how many seeds there are for each one with a single node.
 const singleNodeOneIn = 6
 
+// singleNodeWait is the virtual time in which a single node must serve. It has no peers to wait for, only its own election.
+const singleNodeWait = 10 * time.Second
+
 // lastingOutageOneIn says how many seeds there are for each one that is long enough to outlast the time to recover.
 const lastingOutageOneIn = 10
 
@@ -71,10 +74,10 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 	setup.Time = cmp.Or(setup.Time, harness.Duration(length))
 
 	if offset := seed.Seed - s.First; offset < uint64(len(s.Openings)) {
-		setup.Profile = s.Openings[offset]
-		setup.Rate = openingRate
-		setup.Time = harness.Duration(openingTime)
-		return s.runSetup(ctx, setup)
+		return s.runOpening(ctx, setup, s.Openings[offset])
+	}
+	if failed, err := s.probeAvailability(ctx, setup); failed != nil || err != nil {
+		return failed, err
 	}
 
 	isAlone := rng.IntN(singleNodeOneIn) == 0 && s.Resizable && s.canRestartNodes()
@@ -108,6 +111,46 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 	return s.runAtBearableRate(ctx, seed, setup)
 }
 
+// runOpening carries out a run that plays only the given scene.
+func (s *sweeper) runOpening(ctx context.Context, setup runsetup.Options, scene string) (*experiment.Run, error) {
+	setup.Profile = scene
+	setup.Rate = openingRate
+	setup.Time = harness.Duration(openingTime)
+	if scene == nemesis.AvailabilityScene {
+		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(runsetup.RecoveryTime(setup.Test)))
+	}
+	return s.runSetup(ctx, setup)
+}
+
+// probeAvailability tests the promise that a majority serves, before the first of several seeds. It returns a run if that
+// must be reported in the place of the seed. A sweep with openings has chosen its own scenes.
+func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options) (failed *experiment.Run, _ error) {
+	isFirst := setup.Seed == s.First && s.Last != s.First && len(s.Openings) == 0
+	if !isFirst || !s.hasOutages() || setup.Workload == workloads.Program().Name {
+		return nil, nil
+	}
+
+	r, err := s.runOpening(ctx, setup, nemesis.AvailabilityScene)
+	switch {
+	case errors.As(err, new(usage.Error)): // the scene is skipped, or needs more nodes
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Starved {
+		r.Discard()
+		return nil, nil
+	}
+	return r, nil
+}
+
+// hasOutages reports whether the sweep tests the promise that a majority serves on its own.
+func (s *sweeper) hasOutages() bool {
+	d := s.system.Description
+	isPromised := s.Setup.MajorityServes || d != nil && d.MajorityServes()
+	return isPromised && s.Setup.Profile == nemesis.MixedProfile
+}
+
 // canRestartNodes reports whether the store's promise lets a killed node return. If not, a single node could never crash,
 // and its seeds would test next to nothing.
 func (s *sweeper) canRestartNodes() bool {
@@ -125,6 +168,13 @@ func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Op
 	}
 
 	isDescribed := setup.NodeCount == 1
+	if !isDescribed {
+		s.singleNodeProbe.Do(func() { s.singleNodeLack = s.probeSingleNode(ctx) })
+		if s.singleNodeLack != "" {
+			return giveUp(s.singleNodeLack)
+		}
+	}
+
 	setup.NodeCount = 1
 	setup.Skip = slices.Concat(setup.Skip, s.requestsWithUndo()) // they may remove the only member
 
@@ -149,6 +199,34 @@ func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Op
 	}
 	r.Discard()
 	return giveUp(r.BriefReason())
+}
+
+// probeSingleNode makes a short run without faults on a single node. If that does not serve, it says why. In doubt, it
+// returns "", and leaves the question to the seeds.
+func (s *sweeper) probeSingleNode(ctx context.Context) (lack string) {
+	setup := s.Setup
+	setup.Seed, setup.NodeCount = probeSeed, 1
+	setup.Rate, setup.Time = openingRate, harness.Duration(openingTime)
+	plan, err := setup.Plan(ctx, s.system)
+	if err != nil {
+		return ""
+	}
+	setup.RecordInputs(&plan.Test, s.system)
+	plan.Test.Recover = harness.Duration(singleNodeWait)
+
+	r, err := s.run(ctx, plan.Spec().Plain(time.Second, nil))
+	if err != nil {
+		return ""
+	}
+	defer r.Discard()
+
+	switch {
+	case r.Result.Counts.OK > 0 || r.HasOverstayed():
+		return ""
+	case r.Result.Counts.Total() == 0 || showsNodeFailure(r):
+		return r.BriefReason()
+	}
+	return fmt.Sprintf("no operation succeeded within %v", singleNodeWait)
 }
 
 // requestsWithUndo returns the names of the store's maintenance requests that have an undo.
@@ -196,10 +274,8 @@ func (w Sweep) drawWorkload(rng *rand.Rand) string {
 func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64, length time.Duration) {
 	rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	length = lengths[rng.IntN(len(lengths))]
-	d := s.system.Description
-	hasOutages := setup.Profile == nemesis.MixedProfile && d != nil && d.MajorityServes()
-	if hasOutages && rng.IntN(lastingOutageOneIn) == 0 {
-		return lastingOutageRate, nemesis.OutageRunTime(cmp.Or(time.Duration(setup.Recover), time.Minute))
+	if s.hasOutages() && rng.IntN(lastingOutageOneIn) == 0 {
+		return lastingOutageRate, nemesis.OutageRunTime(runsetup.RecoveryTime(setup.Test))
 	}
 	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }

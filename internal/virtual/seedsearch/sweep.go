@@ -115,6 +115,9 @@ type sweeper struct {
 
 	service serviceWatch
 
+	singleNodeProbe sync.Once
+	singleNodeLack  string // why the store does not serve on a single node, or ""
+
 	valueProbes sync.Map // by valueKind: a func() (*valueProbe, error); see probeValues
 }
 

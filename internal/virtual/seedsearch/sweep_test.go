@@ -175,6 +175,35 @@ func TestASingleNodeThatDoesNotServeGivesWayToTheDescribedCluster(t *testing.T) 
 		"It waits for its peers.")
 }
 
+func TestASingleNodeThatDoesNotServeIsTriedOnceAndBriefly(t *testing.T) {
+	w, sys := newSweep(t, 1, 40)
+	w.Resizable = true
+	var waits []time.Duration
+	_, err := play(t, w, sys, &experiment.Loop{}, servesIf(func(t harness.Test) bool {
+		if len(t.Nodes) == 1 {
+			waits = append(waits, time.Duration(t.Recover))
+		}
+		return len(t.Nodes) > 1
+	}))
+	require.NoError(t, err)
+	require.Equal(t, []time.Duration{singleNodeWait}, waits)
+}
+
+func TestTheFirstSeedGivesWayToAFailedTestOfAvailability(t *testing.T) {
+	w, sys := newSweep(t, 5, 6)
+	w.Setup.MajorityServes = true
+	firstProfile := func(o outcome) string {
+		reported, err := play(t, w, sys, &experiment.Loop{}, func(experiment.Spec) outcome { return o })
+		require.NoError(t, err)
+		return reported[0].Spec.Test.Profile
+	}
+	require.Equal(t, nemesis.MixedProfile, firstProfile(experimenttest.Passes()))
+	require.Equal(t, nemesis.AvailabilityScene, firstProfile(experimenttest.Fails(lostWrite)))
+
+	w.Setup.Skip = nemesis.Skip{"kill"}
+	require.Equal(t, nemesis.MixedProfile, firstProfile(experimenttest.Fails(lostWrite)))
+}
+
 func TestASingleNodesFailureCountsIfItsCalmRunOverstays(t *testing.T) {
 	w, sys := newSweep(t, 1, 20)
 	w.Resizable = true

@@ -1,0 +1,71 @@
+package declared
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"senkei/internal/base/textfmt"
+)
+
+// This file holds the part of a Trial that tries the workload program, and looks at the assertions of all programs.
+
+// checkPrograms takes the workload program, if there is one, through a short run without faults.
+func (t *Trial) checkPrograms(ctx context.Context) {
+	var err error
+	if t.d.Workload != nil {
+		t.logHeading("The workload program, without faults:")
+		err = t.runWorkloadProgram(ctx)
+	}
+
+	checks := t.inner().ProgramChecks()
+	switch f := checks.Failure; {
+	case t.reportExits(ctx):
+	case f != nil:
+		t.reportSuspicion("a program's assertion failed without any fault: %s. Unless the assertion is wrong",
+			strings.TrimSpace(fmt.Sprintf("%q %s %s", f.Message, f.Place, f.Details)))
+	case t.d.Workload == nil:
+	case err != nil:
+		t.quoteLogs(ctx)
+		t.reportProblem("workload: %v", err)
+	case checks.Doubt != "":
+		t.reportProblem("workload: %s", checks.Doubt)
+	case len(checks.Held) == 0:
+		t.quoteLogs(ctx)
+		t.reportProblem("workload: the program reported no check that held; `senkei help workload-programs` shows how")
+	default:
+		t.logResult(textfmt.Count(len(checks.Held), "assertion")+" held", "held: "+strings.Join(checks.Held, "; "))
+	}
+}
+
+// runWorkloadProgram returns an error if the program crashes or hangs.
+func (t *Trial) runWorkloadProgram(ctx context.Context) error {
+	const seed = 1
+	program, err := t.inner().StartWorkloadProgram(t.at.ID, seed)
+	if err != nil {
+		return err
+	}
+	defer program.Kill()
+
+	isOver := func() bool {
+		exited, _ := program.Exited()
+		return exited || t.inner().ProgramChecks().Failure != nil || ctx.Err() != nil
+	}
+
+	// The store may still be starting. But some programs assert nothing until the end, so the wait is short.
+	t.poll(ctx, healthyTimeout, func() bool { return isOver() || len(t.inner().ProgramChecks().Held) > 0 })
+	t.poll(ctx, briefTimeout, isOver)
+	program.Stop()
+	program.Finish()
+
+	// As in a run, the program may retry for all of the time to recover.
+	limit := t.recoveryTime() + settleTimeout
+	for end := time.Now().Add(limit); !isOver(); time.Sleep(settleInterval) {
+		if time.Now().After(end) {
+			return fmt.Errorf(`the program did not exit within %v of the line "final" on its standard input`, limit)
+		}
+	}
+	_, err = program.Exited()
+	return err
+}
