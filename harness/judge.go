@@ -259,6 +259,9 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 // write implements pipeline.RunStages.Write.
 func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
 	t, h := j.test, checked.Ops
+	if t.hasOnlyProgram() {
+		checked.Notes = nil // they say that the history is empty
+	}
 	r := ResultOf(checked)
 	r.BrokenKeys, r.Expectations = j.result.BrokenKeys, j.result.Expectations
 	if secondopinion.Applies(j.workload.Property) {

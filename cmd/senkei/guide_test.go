@@ -70,6 +70,11 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 	needsPython(t)
 	page, err := os.ReadFile("../../docs/systems.md")
 	require.NoError(t, err)
+	sequel, err := os.ReadFile("../../docs/workload-programs.md")
+	require.NoError(t, err)
+	page = append(page, sequel...)
+	failures := []string{"linearizability: stale read", "workload: failed assertion: a stored document is read whole"}
+
 	t.Chdir(t.TempDir())
 	for name, text := range savedFiles(string(page)) {
 		require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
@@ -85,14 +90,15 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 			t.Log(command, stdout, stderr)
 			codes = append(codes, code)
 			if code == exitInvalid {
-				require.Contains(t, stdout, "Signature: linearizability: stale read")
+				require.Contains(t, stdout, "Signature: "+failures[0])
+				failures = failures[1:]
 			}
 		default:
 			out, err := exec.Command("sh", "-c", command).CombinedOutput()
 			require.NoError(t, err, "%s", out)
 		}
 	}
-	require.Equal(t, []int{0, 0, exitInvalid, 0, 0}, codes, "%q", commands)
+	require.Equal(t, []int{0, 0, exitInvalid, 0, 0, 0, exitInvalid}, codes, "%q", commands)
 }
 
 func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/runresult"
 	"senkei/internal/run/systems"
+	"senkei/workloads"
 )
 
 // This file prints the output of "senkei run". Most of its verdict comes from result.go.
@@ -42,8 +43,12 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 // describeTest describes a test in one line. why is the reason for its runtime.
 func describeTest(t harness.Test, why string) string {
 	kinds := cmp.Or(strings.Join(t.Nemesis, ", "), "no faults")
-	return fmt.Sprintf("%s on %s (%s), workload %s with %d clients for %v, %s, seed %d",
-		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, t.Workload, t.Clients, time.Duration(t.Time), kinds, t.Seed)
+	load := fmt.Sprintf("workload %s with %d clients", t.Workload, t.Clients)
+	if t.Workload == workloads.Program().Name {
+		load = "only the workload program"
+	}
+	return fmt.Sprintf("%s on %s (%s), %s for %v, %s, seed %d",
+		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, load, time.Duration(t.Time), kinds, t.Seed)
 }
 
 // describeNodes describes a test's cluster, as in "3 × etcd" or "patroni.yaml with 3 × etcd and 3 × pg".

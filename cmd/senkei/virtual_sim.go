@@ -85,7 +85,7 @@ func (f *simFlags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (syst
 	if err == nil && f.worker < 0 {
 		printNotes(cmd.ErrOrStderr(), notes)
 	}
-	f.virtual.Skip = w.Setup.Skip
+	f.virtual.Skip, f.Workload = w.Setup.Skip, w.Setup.Workload
 	return sys, w, err
 }
 

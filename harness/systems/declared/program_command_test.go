@@ -36,7 +36,7 @@ func TestAProgramGetsTheAddressesOfAllNodesAndRoles(t *testing.T) {
 		require.NoError(t, s.Ready(t.Context(), n))
 	}
 
-	command, err := s.programCommand(own)
+	command, err := s.programCommand(s.d.clientProgram(), own)
 	require.NoError(t, err)
 	require.Equal(t, "/built", command.Path)
 	require.Equal(t, []string{"2", "host:1,host:2", "host:3"}, command.Args)
@@ -47,7 +47,7 @@ func TestAProgramGetsTheAddressesOfAllNodesAndRoles(t *testing.T) {
 		"SENKEI_CLIENT=1",
 	}, command.Env)
 
-	command, err = s.programCommand(own)
+	command, err = s.programCommand(s.d.clientProgram(), own)
 	require.NoError(t, err)
 	require.Contains(t, command.Env, "SENKEI_CLIENT=2")
 }

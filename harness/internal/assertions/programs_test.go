@@ -1,0 +1,90 @@
+package assertions
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster"
+)
+
+func newTestTally() *Tally {
+	return &Tally{
+		IsForbidden: func(line string) bool { return strings.HasSuffix(line, "Error") },
+		Mask:        strings.NewReplacer("hunter2", "***").Replace,
+	}
+}
+
+func reportLine(kind string, condition bool, message string) string {
+	const format = `{"antithesis_assert":{"assert_type":%q,"hit":true,"must_hit":true,"condition":%t,"message":%q}}` + "\n"
+	return fmt.Sprintf(format, kind, condition, message)
+}
+
+// checksOfOutput returns the checks of a workload program that prints text, a byte at a time.
+func checksOfOutput(t *testing.T, text string) cluster.ProgramChecks {
+	tally := newTestTally()
+	reporter := tally.NewReporter(false, io.Discard)
+	_, err := io.Copy(reporter.NewStream(), iotest.OneByteReader(strings.NewReader(text)))
+	require.NoError(t, err)
+	reporter.Close()
+	return tally.Checks()
+}
+
+func TestAProgramsFirstFailureCounts(t *testing.T) {
+	failed := reportLine("always", false, "a")
+	for text, want := range map[string]string{
+		failed + reportLine("always", false, "b"):            "a",
+		reportLine("always", true, "a") + failed + "Error\n": "a",
+		"an Error\r\n" + failed:                              "an Error",
+		"\ufeff" + strings.TrimSpace(failed):                 "a",
+		reportLine("always", false, "is hunter2"):            "is ***",
+	} {
+		require.Equal(t, &cluster.FailedCheck{Message: want}, checksOfOutput(t, text).Failure, text)
+	}
+}
+
+func TestAProgramsAssertionsThatHeldAreListed(t *testing.T) {
+	text := reportLine("always", true, "a") + "noise\n" + reportLine("sometimes", false, "b") +
+		reportLine("sometimes", true, "c") + reportLine("sometimes", false, "c")
+	require.Equal(t, cluster.ProgramChecks{Held: []string{"a", "c"}, NeverHeld: []string{"b"}}, checksOfOutput(t, text))
+}
+
+func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
+	for _, text := range []string{
+		"12:00 " + reportLine("always", false, "a"),
+		reportLine("Always", false, "a"),
+		`{"antithesis_assert":{"assert_type":"always","condition":false}}`,
+		`{"antithesis_assert":{"assert_type":"always","hit":true,"holds":true}}`,
+		`{"antithesis_assert":{"assert_type":"reachability","hit":true}}`,
+		"Traceback (most recent call last):\nKeyError\n",
+	} {
+		checks := checksOfOutput(t, text)
+		require.Nil(t, checks.Failure, text)
+		require.NotEmpty(t, checks.Doubt, text)
+	}
+}
+
+func TestAProgramsFileIsFollowed(t *testing.T) {
+	tally, path := newTestTally(), filepath.Join(t.TempDir(), "assertions")
+	reporter := tally.NewReporter(true, io.Discard)
+	reporter.Follow(path)
+	checksAfter := func(text string) cluster.ProgramChecks {
+		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+		return tally.Checks()
+	}
+	require.Zero(t, tally.Checks())
+
+	text := reportLine("always", true, "a") + reportLine("always", false, "b")
+	require.Zero(t, checksAfter(text[:len(text)-5]), "a client's checks are not the workload's")
+	require.Equal(t, cluster.ProgramChecks{Failure: &cluster.FailedCheck{ByClient: true, Message: "b"}}, checksAfter(text))
+	require.Contains(t, checksAfter("").Doubt, "only append")
+
+	reporter.Close()
+	require.NoFileExists(t, path)
+}
