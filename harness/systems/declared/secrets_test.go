@@ -128,18 +128,14 @@ func TestLastOutputOfAClientProgramIsKept(t *testing.T) {
 		t.Skip(err)
 	}
 	t.Setenv("TEST_TOKEN", "hunter2")
-	secrets := read(t, secretDescription).secrets.Redactor
+	s := New(read(t, secretDescription), Options{}).(*System)
 	for said, want := range map[string]string{
 		"no such path":     "no such path",
 		"bad token hunter": "bad token $TEST_TOKEN",
 	} {
-		p := &programInstance{
-			answers: make(chan []byte, 1),
-			stderr:  &stderrWriter{log: &stderrLog{}, secrets: secrets},
-		}
-		var err error
-		p.process, err = startLocalProgram(ProgramCommand{Path: shell, Args: []string{"-c", `printf %s "$0" >&2`, said}, Stderr: p.stderr})
+		program, err := s.launchProgram(ProgramCommand{Path: shell, Args: []string{"-c", `printf %s "$0" >&2`, said}}, &stderrLog{})
 		require.NoError(t, err)
+		p := &programInstance{runningProgram: program, answers: make(chan []byte, 1)}
 		go p.forwardLines()
 		<-p.answers // closed when the program exits
 		require.ErrorContains(t, p.exitError("early"), "and said: "+want)
