@@ -35,7 +35,8 @@ func TestFollowersThatRefusePassASimulatedCheck(t *testing.T) {
 		out := checkSimulated(t, 0, description)
 		require.Contains(t, out, "The killed node, started again")
 		require.Contains(t, out, "A partition: took effect")
-		require.NotContains(t, out, "NOTE")
+		require.Contains(t, out, "NOTE: no write succeeded", "this store never replaces its leader")
+		require.Equal(t, 1, strings.Count(out, "NOTE"), out)
 		require.LessOrEqual(t, strings.Count(out, "\n"), 24, "it fits one screen")
 	}
 }
