@@ -66,7 +66,7 @@ func TestAWorkloadProgramsFailureRepeatsAndShrinks(t *testing.T) {
 	require.Len(t, result.Failures, 1, "only the first assertion counts")
 
 	require.Contains(t, s.run(1, "replay", found), "The run repeated exactly")
-	require.Contains(t, s.run(0, "shrink", found), "Shrunk to 1 fault")
+	require.Contains(t, s.run(1, "shrink", found), "Shrunk to 1 fault")
 
 	// A scenario plays other seeds, but the program keeps its own.
 	scenario := filepath.Join(t.TempDir(), "scenario.yaml")

@@ -298,11 +298,6 @@ func (f *ScheduleText) Parse(
 		if err := (nemesis.Schedule{step}).Offered(offers); err != nil {
 			return fmt.Errorf("on %s, %w", cmdline.RuntimeName(t.Runtime), err)
 		}
-		for _, e := range step.Expect {
-			if t.Workload == workloads.Program().Name && e.Of != nemesis.ExpectLeader {
-				return fmt.Errorf("only Senkei's clients can test %q, and this run has only a workload program", e)
-			}
-		}
 		roles := t.Roles.For(t.Nodes)
 		if unknown := offers.Lacks(cluster.CanTellStatus); unknown != nil && step.NeedsLeader(roles) {
 			return fmt.Errorf("this step needs to know the leader, but %w: aim at other nodes, or give its "+
@@ -320,6 +315,9 @@ func (f *ScheduleText) Parse(
 		t.Time = harness.Duration(short.Enough)
 		s, notes, err = run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
 	}
+	if err == nil && t.Workload == workloads.Program().Name {
+		err = checkNeedsNoClients(s)
+	}
 	if err != nil {
 		return nil, nil, usage.Errorf("--schedule %s: %w", f.Path, err)
 	}
@@ -330,4 +328,16 @@ func (f *ScheduleText) Parse(
 		notes[i] = textfmt.Escape(filepath.Base(f.Path) + ": " + note)
 	}
 	return s, notes, nil
+}
+
+// checkNeedsNoClients returns an error if the schedule has an expectation that rests on the operations of Senkei's clients.
+func checkNeedsNoClients(s nemesis.Schedule) error {
+	for _, step := range s {
+		for _, e := range step.Expect {
+			if e.Of != nemesis.ExpectLeader {
+				return fmt.Errorf("only Senkei's clients can test %q, and this run has only a workload program", e)
+			}
+		}
+	}
+	return nil
 }

@@ -23,7 +23,6 @@ func ask(method, key string) (status int) {
 
 func main() {
 	mode := os.Args[1]
-	fmt.Println("seed", os.Getenv("SENKEI_SEED"))
 
 	// Some SDKs empty their file like this.
 	file, err := os.Create(os.Getenv("ANTITHESIS_SDK_LOCAL_OUTPUT"))
@@ -52,6 +51,7 @@ func main() {
 		return
 	}
 
+	fmt.Println("seed", os.Getenv("SENKEI_SEED"))
 	var written []string
 	for n := 0; len(lines) == 0; n++ {
 		if key := fmt.Sprint("own", n); ask("PUT", key) == http.StatusOK {
