@@ -86,6 +86,10 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 		switch {
 		case len(words) == 0:
 		case words[0] == "senkei":
+			// The first command shows that the store runs in containers. Local processes start sooner.
+			if len(codes) > 0 && !strings.Contains(command, "--runtime") {
+				words = append(words, "--runtime=local")
+			}
 			code, stdout, stderr := senkei(words[1:]...)
 			t.Log(command, stdout, stderr)
 			codes = append(codes, code)
