@@ -120,6 +120,9 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	if _, err := os.Stat(dir.Timeline()); err == nil && r.Porcupine != nil {
 		picture = filepath.Base(dir.Timeline())
 	}
+	if t.hasOnlyProgram() {
+		t.Clients = 0
+	}
 	return report.Report{
 		Checkers: checkers, PorcupinePicture: picture,
 		Name: t.Name, System: t.System, Promise: t.Promise, Judged: t.Judged, Bug: t.Bug,

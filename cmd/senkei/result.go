@@ -110,6 +110,9 @@ func (c checkResult) operationsText() *verdictText {
 	return v
 }
 
+// noHistoryText takes the place of the count of operations, if there were to be none.
+const noHistoryText = "No history was checked, because only the workload program sent requests"
+
 // addCounts counts the operations and the faults. The faults are essential to a failure whose explanation names none.
 func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	text := textfmt.Count(c.Counts.Total(), "operation")
@@ -119,7 +122,7 @@ func (c checkResult) addCounts(v *verdictText, namesFault bool) {
 	text += fmt.Sprintf(": %s ok, %s failed, %s unknown",
 		textfmt.Number(c.Counts.OK), textfmt.Number(c.Counts.Failed), textfmt.Number(c.Counts.Unknown))
 	if c.OnlyProgram {
-		text = "No history was checked, because only the workload program sent requests"
+		text = noHistoryText
 	}
 	if len(c.Faults) == 0 {
 		text += describeEvents(c.Result)

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/run/binaries"
 	"senkei/nemesis"
 	"senkei/node/marks"
+	"senkei/workloads"
 )
 
 // This file implements "senkei sim" for the reference node, and prints the result of any sweep. A sweep is one
@@ -163,8 +164,11 @@ func (f *simFlags) addTotals(v *verdictText, t *sweep.Totals) {
 	if f.System == "" {
 		events = fmt.Sprintf("; %s; %s", textfmt.Count(t.Counts.Events, "event"), textfmt.Count(t.Counts.Leaders, "leader"))
 	}
-	v.add(rankFigure, "%s, %s succeeded%s; digest %016x",
-		textfmt.Count(t.Counts.Operations, "operation"), textfmt.Number(t.Counts.OK), events, t.Digest)
+	load := fmt.Sprintf("%s, %s succeeded", textfmt.Count(t.Counts.Operations, "operation"), textfmt.Number(t.Counts.OK))
+	if f.Workload == workloads.Program().Name {
+		load = noHistoryText
+	}
+	v.add(rankFigure, "%s%s; digest %016x", load, events, t.Digest)
 	impossible := ""
 	if t.Counts.GivenUp > 0 {
 		impossible = fmt.Sprintf("; %d could not be injected", t.Counts.GivenUp)

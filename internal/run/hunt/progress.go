@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/batch/tally"
 )
@@ -51,7 +52,7 @@ func describeAttacks(attacks []*Attack) string {
 
 func (h *liveHunt) noteVerdict(r *run) {
 	verdict := r.result.Checks
-	h.note(r, "%s, %s: %s", verdict.Status, textfmt.Count(r.result.Counts.Total(), "operation"), r.dir)
+	h.note(r, "%s, %s: %s", verdict.Status, describeLoad(r.result), r.dir)
 	if verdict.Status == checker.Unknown {
 		h.note(r, "%s", shortLine(tally.Reason(verdict)))
 	}
@@ -96,4 +97,12 @@ func (h *liveHunt) noteSilence() {
 // shortLine fits a reason, which may quote logs, into a line of progress.
 func shortLine(reason string) string {
 	return textfmt.Abridge(strings.Join(strings.Fields(reason), " "), causeRunesMax)
+}
+
+// describeLoad says how much a run has tested.
+func describeLoad(r harness.Result) string {
+	if r.OnlyProgram {
+		return textfmt.Count(len(r.Assertions), "assertion") + " held"
+	}
+	return textfmt.Count(r.Counts.Total(), "operation")
 }

@@ -86,7 +86,7 @@ func (h *Hunt) sweep(ctx context.Context, w seedsearch.Sweep) (used uint64, _ er
 func (h *Hunt) recordSeed(ctx context.Context, r *seedsearch.SeedRun) error {
 	planned := r.Spec.Test
 	h.Progress(fmt.Sprintf("seed %d, %s on %s: %s, %s", r.Seed, planned.Workload, textfmt.Count(len(planned.Nodes), "node"),
-		r.Result.Checks.Status, textfmt.Count(r.Result.Counts.Total(), "operation")))
+		r.Result.Checks.Status, describeLoad(r.Result)))
 	took := time.Since(planned.Started)
 	h.longestRun = max(h.longestRun, took)
 	for _, text := range r.Untested {

@@ -22,6 +22,7 @@ import (
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
+	"senkei/workloads"
 )
 
 // The default limits for judging a history.
@@ -185,6 +186,9 @@ func Judge(ctx context.Context, dir harness.Dir, workload string, o harness.Judg
 	w, err := usage.FindWorkload(cmp.Or(workload, t.Workload))
 	if err != nil {
 		return harness.Result{}, err
+	}
+	if w.Name == workloads.Program().Name && t.Workload != w.Name {
+		return harness.Result{}, usage.Errorf("--workload %s would leave this run's history unchecked; omit it", w.Name)
 	}
 	o.Properties = harness.RunProperties()
 	return harness.JudgeWith(ctx, dir, w, o)

@@ -32,7 +32,9 @@ const (
 )
 
 // isStuck reports whether the failure is a lasting state, with no operation or death that shows it.
-func (in *investigation) isStuck() bool { return in.read == nil && len(in.deaths()) == 0 }
+func (in *investigation) isStuck() bool {
+	return in.read == nil && len(in.deaths()) == 0 && in.assertedAt == 0
+}
 
 // healthy returns the period in which the store served without any fault. It may be empty.
 func (in *investigation) healthy() trace.Window {

@@ -84,6 +84,8 @@ type investigation struct {
 	lastChance diagnosis.Share
 
 	isInterrupted bool // by the user, and not by the budget
+
+	assertedAt time.Duration // when an assertion of a workload program or a client program failed, or 0
 }
 
 // Diagnose investigates a failed or undecided run, which must have its Result.
@@ -160,6 +162,9 @@ func investigate(
 	in := &investigation{
 		loop: loop, run: r, failure: targetOf(r), continued: r.Spec, code: newCode(folders), serving: serving,
 		ops: h.Ops, faults: h.Faults,
+	}
+	if recorded, err := r.Dir.ReadTest(); err == nil {
+		in.assertedAt = time.Duration(recorded.ProgramOutcome.FailedAt)
 	}
 	if core := checker.CoreOf(r.Result.Checks.Evidence); core != nil && !in.failure.Signature().IsOf(signature.Node) {
 		proof := facts.OfCore(core)
@@ -255,7 +260,7 @@ func (in *investigation) gather(losses []*loss) []*evidence {
 	}
 }
 
-// shownAt returns the time by which an operation or a death had shown the failure, if one did.
+// shownAt returns the time by which an operation, a death or a program's assertion had shown the failure, if one did.
 func (in *investigation) shownAt() (at time.Duration, ok bool) {
 	if in.read != nil {
 		return in.read.End, true
@@ -263,6 +268,7 @@ func (in *investigation) shownAt() (at time.Duration, ok bool) {
 	for _, death := range in.deaths() {
 		at = max(at, death.At)
 	}
+	at = cmp.Or(at, in.assertedAt)
 	return at, at > 0
 }
 
