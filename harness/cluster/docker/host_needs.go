@@ -203,7 +203,8 @@ func (v *hostView) addInstallation(programs string) {
 
 		// Folders such as ~/.local and ~/.cargo also hold the user's data and credentials.
 		if v.addVenvBase(prefix) || !strings.HasPrefix(filepath.Base(prefix), ".") {
-			parts = append(parts, name, "share", "conf")
+			parts = append(parts, name)
+			v.add(filepath.Join(prefix, "share"), ifReadable)
 		}
 		for _, part := range parts {
 			v.addPart(filepath.Join(prefix, part))

@@ -67,6 +67,13 @@ func newHostView(uid int, private []string) *hostView {
 	return v
 }
 
+// hideSettings leaves only those files of /etc that lead to programs and libraries.
+func (v *hostView) hideSettings() {
+	delete(v.wanted, "/etc")
+	v.add("/etc/alternatives", ifReadable)
+	v.add("/etc/ld.so.cache", ifReadable)
+}
+
 // addSystemFolder shows a folder, except for any home folders in it, such as /opt/jenkins.
 func (v *hostView) addSystemFolder(folder string) {
 	if v.add(folder, ifReadable) || slices.Contains(v.private, folder) {

@@ -95,6 +95,12 @@ type binary struct {
 	files map[string]string // of its node; see cluster.Launch
 }
 
+// packsInstalledFiles reports whether b lists files that a [hostView] shows anyway. Its description was then written for a
+// packed image, where a server finds none of this machine's settings, such as /etc/mysql.
+func (b binary) packsInstalledFiles() bool {
+	return slices.ContainsFunc(b.Pack, func(path string) bool { return isWithin(path, "/usr", "/bin", "/sbin", "/lib") })
+}
+
 // newSandbox returns the sandbox for the binaries among the launches. It tries its mounts with the image agentRef.
 func (c *Cluster) newSandbox(
 	ctx context.Context, launches map[history.NodeID]cluster.Launch, agentRef string,
@@ -199,6 +205,9 @@ func (s *sandbox) mount(ctx context.Context, binaries []binary, daemon localDaem
 
 	private := append(slices.Collect(maps.Values(homes)), os.Getenv("HOME"), daemon.socket)
 	view := newHostView(s.uid, private)
+	if slices.ContainsFunc(binaries, binary.packsInstalledFiles) {
+		view.hideSettings()
+	}
 	for _, b := range binaries {
 		if err := CheckRuns(b.Process); err != nil {
 			return unavailableImagef("%w; %s", err, notLinuxAdvice)

@@ -45,6 +45,7 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 		".pyenv/shims/snake":       "#!/bin/sh",
 		".pyenv/versions/3/lib/os": "",
 		".nvm/v1/bin/knot":         "#!/bin/sh",
+		".nvm/v1/conf/key":         "",
 		".nvm/v1/lib/module":       "",
 		".local/bin/knot":          "->../../.nvm/v1/bin/knot",
 		".venv/bin/snake":          "->/bin/sh",
@@ -217,4 +218,14 @@ func TestAScriptRunsConfined(t *testing.T) {
 
 	require.NoError(t, c.Close())
 	require.Empty(t, r.leftovers(t))
+}
+
+func TestADescriptionForAPackedImageSeesNoSettingsOfThisMachine(t *testing.T) {
+	seesSettings := func(pack ...string) bool {
+		s, shell := emptySandbox(nil), binary{Process: cluster.Process{Binary: "/bin/sh", Pack: pack}}
+		require.NoError(t, s.mount(t.Context(), []binary{shell}, localDaemon{}, filepath.Join(t.TempDir(), "copies")))
+		return slices.ContainsFunc(s.mounts, func(m mount.Mount) bool { return m.Target == "/etc" })
+	}
+	require.True(t, seesSettings())
+	require.False(t, seesSettings("/usr/bin/env"))
 }
