@@ -200,7 +200,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 		}
 	}
 
-	// The program may rely on every node now, so it is not told of a recovery that is incomplete.
+	// The last checks rely on the store, so the program is not told of a recovery that is incomplete.
 	if serves && recovered() && !r.hasDownNodes() {
 		if err := r.programs.awaitLastChecks(ctx); err != nil {
 			return err

@@ -152,7 +152,7 @@ func (w *programWatcher) awaitLastChecks(ctx context.Context) error {
 	err := r.drive(ctx, phaseLastChecks, deadline+recoveryTimeout, func() bool { return isOver() || r.isOverdue(deadline) })
 	if err == nil && !isOver() {
 		r.test.ProgramOutcome.Problem = fmt.Sprintf(`the workload program did not exit within %v of the line "final" `+
-			"on its standard input; if its last checks need longer, raise times.recover", limit)
+			"on its standard input; see workload.log. If its last checks need longer, raise times.recover", limit)
 	}
 	return err
 }

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/internal/base/textfmt"
@@ -67,10 +68,12 @@ type Reporter struct {
 	isClient bool
 	log      io.Writer
 
-	streams []*lineWriter
-	file    lineWriter
-	path    string
-	offset  int64 // in the file, up to which it has been read
+	streams    []*lineWriter
+	file       lineWriter
+	path       string
+	offset     int64     // in the file, up to which it has been read
+	modified   time.Time // the file's time at the latest look
+	overwrites int
 
 	isCrashing bool // the process has begun to print a stack trace
 }
@@ -126,12 +129,22 @@ func (r *Reporter) readFile() {
 
 func (r *Reporter) copyNewBytes() error {
 	info, err := os.Stat(r.path)
-	switch {
-	case err != nil || info.Size() == r.offset:
+	if err != nil {
 		return err
-	case info.Size() < r.offset:
-		r.offset = 0
+	}
+
+	// A file that keeps changing without growing is being overwritten. Once may be an append that is under way.
+	if r.offset > 0 && info.Size() == r.offset && !info.ModTime().Equal(r.modified) {
+		r.overwrites++
+	}
+	r.modified = info.ModTime()
+
+	switch {
+	case info.Size() < r.offset || r.overwrites > 1:
+		r.offset, r.overwrites = 0, 0
 		return errors.New("it must only append to their file")
+	case info.Size() == r.offset:
+		return nil
 	case info.Size()-r.offset > maxFileBytes:
 		return errors.New("it reports them faster than they can be read, so let it report each only once")
 	}
@@ -146,8 +159,14 @@ func (r *Reporter) copyNewBytes() error {
 	return err
 }
 
-// crashStart matches the line with which Go, Python, Java or Rust begins to report a crash.
-var crashStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \(|Exception in thread |thread '.* panicked )`)
+var (
+	// stackStart matches the line with which Go or Python begins a stack trace.
+	stackStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \()`)
+	// threadDeath matches the line with which Python, Java or Rust reports the end of a thread. The process may go on.
+	threadDeath = regexp.MustCompile(`^(Exception in thread |thread '.* panicked )`)
+	// interpreterError matches an uncaught exception, as in "TypeError: x" or "x (TypeError)", and a shell's complaint.
+	interpreterError = regexp.MustCompile(`^[\w.]*(Error|Exception): |\([\w:]+Error\)$|^\S+: (line )?\d+: `)
+)
 
 // takeOutput takes in a line that the process has printed.
 func (r *Reporter) takeOutput(line []byte) {
@@ -157,14 +176,18 @@ func (r *Reporter) takeOutput(line []byte) {
 	_, _ = r.log.Write(line) // a lost line must not fail the run
 
 	text := strings.TrimRight(string(line), "\r\n")
-	r.isCrashing = r.isCrashing || crashStart.MatchString(text)
+	hasLostThread := threadDeath.MatchString(text)
+	if hasLostThread && !r.isClient {
+		r.noteDoubt("had a thread that crashed; see workload.log")
+	}
+	r.isCrashing = r.isCrashing || hasLostThread || stackStart.MatchString(text)
 	if !r.tally.IsForbidden(text) {
 		return
 	}
 
 	// A pattern such as "panic" is meant for the nodes. The program's own crash says nothing about them.
 	text = textfmt.Truncate(r.tally.Mask(text), detailsRunes)
-	if r.isCrashing {
+	if r.isCrashing || interpreterError.MatchString(text) {
 		r.noteDoubt(fmt.Sprintf("logged the forbidden line %s, which may be part of its own crash", textfmt.Quote(text)))
 		return
 	}
@@ -175,6 +198,10 @@ func (r *Reporter) takeOutput(line []byte) {
 
 // takeAssertion takes in a line if it has an assertion, and reports whether it has.
 func (r *Reporter) takeAssertion(line []byte) bool {
+	// A client program may have been killed in the middle of a line. The last line of a workload program must be whole.
+	if !r.isClient && !bytes.HasSuffix(line, []byte("\n")) {
+		line = append(slices.Clip(line), '\n')
+	}
 	a, ok := parse(line)
 	if !ok {
 		return false

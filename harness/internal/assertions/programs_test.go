@@ -62,6 +62,9 @@ func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
 		`{"antithesis_assert":{"assert_type":"always","condition":false}}`,
 		`{"antithesis_assert":{"assert_type":"always","hit":true,"holds":true}}`,
 		`{"antithesis_assert":{"assert_type":"reachability","hit":true}}`,
+		`{"antithesis_assert":{"assert_type":"always","hit":true,"condition":False}}`,
+		"Exception in thread Thread-1:\n",
+		"SyntaxError: an Error\n",
 		"Traceback (most recent call last):\nKeyError\n",
 	} {
 		checks := checksOfOutput(t, text)

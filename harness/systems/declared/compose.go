@@ -49,7 +49,7 @@ func (d *Description) checkCompose() error {
 // AnnouncesAddresses reports whether a request tells a node the address of another, with {{.Announced}}. In containers
 // that is an IP address, so the store is not to blame if it cannot follow a node to another one.
 func (s *System) AnnouncesAddresses() bool {
-	return containsValue(reflect.ValueOf(s.d), func(t Text) bool { return strings.Contains(t.String(), ".Announced ") })
+	return containsValue(reflect.ValueOf(s.d), func(t Text) bool { return strings.Contains(t.String(), ".Announced") })
 }
 
 // nodeWithHost returns the node that a host name or an address refers to, or "" if there is none. The

@@ -30,7 +30,7 @@ var secretReference = regexp.MustCompile(`^` + secretPrefix + `([A-Za-z_][A-Za-z
 // fieldsForSecrets lists the top-level fields of a description that may use a secret. A run saves the values
 // of the other fields without masking them, so a secret there would leak.
 var fieldsForSecrets = []string{
-	"clients", "form", "leader", "maintenance", "objects", "processes", "program", "ready", "replicas", "roles",
+	"clients", "form", "leader", "maintenance", "objects", "processes", "program", "ready", "replicas", "roles", "workload",
 }
 
 // secrets holds the values, such as passwords, that a store's YAML file takes from environment variables.

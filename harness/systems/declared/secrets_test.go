@@ -128,7 +128,7 @@ func TestLastOutputOfAClientProgramIsKept(t *testing.T) {
 		t.Skip(err)
 	}
 	t.Setenv("TEST_TOKEN", "hunter2")
-	s := New(read(t, secretDescription), Options{}).(*System)
+	s := New(read(t, secretDescription), Options{}).(leaderSystem)
 	for said, want := range map[string]string{
 		"no such path":     "no such path",
 		"bad token hunter": "bad token $TEST_TOKEN",

@@ -35,6 +35,9 @@ func (d *Description) checkWorkload() error {
 		return d.Workload.Objects[0].Name.errorf("a workload program chooses its own requests: omit its objects. " +
 			"A program that performs Senkei's operations belongs under program")
 	}
+	if file, isSet := d.Workload.Env.get(assertionsVariable); isSet {
+		return file.errorf("Senkei sets %s itself, to read the program's assertions: omit it", assertionsVariable)
+	}
 	return d.checkProgramCommand(d.workloadProgram())
 }
 

@@ -102,6 +102,9 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 			"use senkei hunt, or the step {at: 5s, fault: restart, targets: all, addresses: swap}")
 	}
 
+	if d := sys.Description; d != nil && d.MajorityServes() && !t.MajorityServes {
+		notes = append(notes, "Without Senkei's clients, this run does not test the promise available")
+	}
 	o.Runtime = rt.Name
 	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
 }

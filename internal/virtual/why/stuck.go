@@ -31,7 +31,7 @@ const (
 	clientFactor = 0.4
 )
 
-// isStuck reports whether the failure is a lasting state, with no operation or death that shows it.
+// isStuck reports whether the failure is a lasting state, with no operation, death or assertion that shows it.
 func (in *investigation) isStuck() bool {
 	return in.read == nil && len(in.deaths()) == 0 && in.assertedAt == 0
 }
