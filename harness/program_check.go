@@ -48,9 +48,6 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 		return unproved("%s", outcome.Doubt)
 	case outcome.ExitedAt == 0: // another check says why
 		return thinEvidence("the run ended before the workload program's last checks")
-	case len(outcome.Held) == 0:
-		return unproved("the workload program reported no check that held; `senkei help workload-programs` shows how to " +
-			"report one")
 	}
 
 	// Without a history, nothing else shows that the faults met any traffic.

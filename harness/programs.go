@@ -30,7 +30,7 @@ type ProgramOutcome struct {
 	FailedAt Duration `json:"failed_at,omitzero"` // when the Failure was noticed
 
 	// The other fields are about the workload program.
-	Problem  string   `json:"problem,omitempty"`  // how it crashed or hung
+	Problem  string   `json:"problem,omitempty"`  // how it crashed, hung or checked nothing
 	ExitedAt Duration `json:"exited_at,omitzero"` // when it ended by itself
 	FinalAt  Duration `json:"final_at,omitzero"`  // when it was told to make its last checks
 }

@@ -118,7 +118,7 @@ type BypassError struct {
 }
 
 func (e *BypassError) Error() string {
-	return fmt.Sprintf("%s and %s talk past the link, %s; --runtime docker leaves no way around", e.Link.From, e.Link.To, e.Around)
+	return fmt.Sprintf("%s and %s talk past the link, %s; --runtime docker prevents that", e.Link.From, e.Link.To, e.Around)
 }
 
 func (e *BypassError) Unwrap() error { return ErrProbeMismatch }

@@ -20,7 +20,7 @@ type WorkloadProgram interface {
 	Stop()
 	// Finish tells the program that the store has recovered, so that it makes its last checks and exits.
 	Finish()
-	// Exited reports whether the program has ended. The error says why, unless its exit status was 0.
+	// Exited reports whether the program has ended. The error is nil if its exit status was 0, and it has reported a check.
 	Exited() (bool, error)
 	// Kill ends the program, and waits until its output has been read.
 	Kill()

@@ -16,6 +16,7 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"strconv"
 
 	"senkei/checker"
 	"senkei/harness/internal/rundir"
@@ -54,8 +55,14 @@ func (t *truth) UnmarshalJSON(text []byte) error {
 		*t = len(value) > 0
 	case map[string]any:
 		*t = len(value) > 0
+	case string:
+		// Python would call "false" true, but a shell script that has quoted its condition means the opposite.
+		if isTrue, err := strconv.ParseBool(value); err == nil && !isTrue {
+			return fmt.Errorf("the condition %q is ambiguous", value)
+		}
+		*t = value != ""
 	default:
-		*t = value != nil && value != false && value != 0.0 && value != ""
+		*t = value != nil && value != false && value != 0.0
 	}
 	return nil
 }

@@ -212,8 +212,9 @@ func (r *Reporter) takeAssertion(line []byte) bool {
 	switch {
 	case a.unreadable || !isComplete(a, line):
 		_, _ = r.log.Write(line)
-		r.noteDoubt("wrote an assertion that cannot be read, and it may have failed. " +
-			"It must be one line of JSON, with assert_type, hit and condition")
+		r.noteDoubt("wrote an assertion that cannot be read, and it may have failed. It must be one line of JSON, with " +
+			"assert_type, and with hit and condition as booleans: " +
+			textfmt.Truncate(t.Mask(strings.TrimSpace(string(line))), detailsRunes))
 	case a.failed():
 		_, _ = r.log.Write(line)
 		details := textfmt.Truncate(t.Mask(detailsOf(line)), detailsRunes)

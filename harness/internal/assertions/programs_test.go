@@ -65,6 +65,7 @@ func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
 		`{"antithesis_assert":{"assert_type":"always","hit":true,"condition":False}}`,
 		"Exception in thread Thread-1:\n",
 		"SyntaxError: an Error\n",
+		`{"antithesis_assert":{"assert_type":"always","hit":true,"condition":"false"}}`,
 		"Traceback (most recent call last):\nKeyError\n",
 	} {
 		checks := checksOfOutput(t, text)

@@ -31,15 +31,12 @@ func (t *Trial) checkPrograms(ctx context.Context) {
 		t.reportProblem("workload: %v", err)
 	case checks.Doubt != "":
 		t.reportProblem("workload: %s", checks.Doubt)
-	case len(checks.Held) == 0:
-		t.quoteLogs(ctx)
-		t.reportProblem("workload: the program reported no check that held; `senkei help workload-programs` shows how")
 	default:
 		t.logResult(textfmt.Count(len(checks.Held), "assertion")+" held", "held: "+strings.Join(checks.Held, "; "))
 	}
 }
 
-// runWorkloadProgram returns an error if the program crashes or hangs.
+// runWorkloadProgram returns an error if the program crashes, hangs or reports no check.
 func (t *Trial) runWorkloadProgram(ctx context.Context) error {
 	const seed = 1
 	program, err := t.inner().StartWorkloadProgram(t.at.ID, seed)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"senkei/harness/cluster"
+	"senkei/harness/internal/assertions"
 	"senkei/history"
 )
 
@@ -67,7 +68,7 @@ func (s *System) StartWorkloadProgram(first history.NodeID, seed uint64) (cluste
 	}
 
 	w := &workloadInstance{runningProgram: program, done: make(chan struct{})}
-	go w.readUntilExit() // Kill waits for it
+	go w.readUntilExit(&s.checks) // Kill waits for it
 	return w, nil
 }
 
@@ -78,7 +79,7 @@ type workloadInstance struct {
 	exitErr error         // valid once done is closed
 }
 
-func (w *workloadInstance) readUntilExit() {
+func (w *workloadInstance) readUntilExit(tally *assertions.Tally) {
 	defer close(w.done)
 	_, _ = io.Copy(w.reporter.NewStream(), w.process.Stdout()) // only a kill makes this fail
 
@@ -87,10 +88,16 @@ func (w *workloadInstance) readUntilExit() {
 		status = p.Wait()
 	}
 
-	if reason := w.end(); reason != "" {
+	reason := w.end()
+	checks := tally.Checks()
+	switch {
+	case reason != "":
 		w.exitErr = fmt.Errorf("the workload program ended %s", reason)
-	} else if status != nil {
+	case status != nil:
 		w.exitErr = fmt.Errorf("the workload program ended with %w%s", status, w.lastWords())
+	case len(checks.Held) == 0 && checks.Failure == nil && checks.Doubt == "":
+		w.exitErr = fmt.Errorf("the workload program reported no check that held%s; see `senkei help workload-programs`",
+			w.lastWords())
 	}
 }
 
