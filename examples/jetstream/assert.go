@@ -10,7 +10,8 @@ import (
 
 const (
 	// patience is how long a recovered cluster may take to pass a last check. It must be less than times.recover.
-	patience      = 90 * time.Second
+	// A replica may keep a consumed message until its next periodic check, for up to 150 seconds.
+	patience      = 3 * time.Minute
 	retryInterval = 3 * time.Second
 )
 

@@ -30,7 +30,7 @@ processes:
 ready:
   - {http: "GET /healthz?js-enabled-only=true", port: http}
 leader: {http: GET /jsz, port: http, leader: meta_cluster.leader}
-times: {hold: 3s, interval: 6s, recover: 2m}
+times: {hold: 3s, interval: 6s, recover: 4m}
 workload:
   package: .
   args: ["-features={{.Vars.features}}"]
