@@ -18,27 +18,33 @@ import (
 	"senkei/internal/run/runsetup"
 )
 
+const quarryDescription = "../../internal/run/hunt/testdata/quarry/quarry.yaml"
+
 // quarry builds the small store with switchable bugs, and returns the flags that name it.
 func quarry(t *testing.T, bug string) []string {
 	testlevel.Slow(t, testlevel.Build)
-	const source = "../../internal/run/hunt/testdata/quarry"
 	dir := t.TempDir()
 	testprogram.BuildIn(t, dir, "senkei/internal/run/hunt/testdata/quarry")
 	return []string{
-		"--system", source + "/quarry.yaml", "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
+		"--system", quarryDescription, "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
 		"--runtime", "local", "--seed", "1", "--store", filepath.Join(dir, "store"),
 	}
 }
 
-func TestHuntFindsABugThatWritersHide(t *testing.T) {
+// The bug shows whichever node a fault hits. One that needs a fault on the leader would make the test depend on the
+// machine's load, because quarry reports no leader, and the hunt guesses it from latencies.
+func TestAHuntOnRealNodesReportsAViolation(t *testing.T) {
 	junit := filepath.Join(t.TempDir(), "junit.xml")
-	code, stdout, stderr := senkei(append(quarry(t, "idle-leader-reads"), "hunt", "--json", "--junit", junit)...)
+
+	// The first run shows the bug. A larger budget would be spent on shrinking it.
+	code, stdout, stderr := senkei(append(quarry(t, "follower-answers"), "hunt", "--budget=45s", "--json", "--junit", junit)...)
 	require.Equal(t, exitInvalid, code, stderr)
+
 	var outcome hunt.Outcome
 	require.NoError(t, json.Unmarshal([]byte(stdout), &outcome))
 	report, err := os.ReadFile(filepath.Join(string(outcome.Run), "bug-report.md"))
 	require.NoError(t, err)
-	require.Contains(t, string(report), "bug=idle-leader-reads")
+	require.Contains(t, string(report), "bug=follower-answers")
 	xml, err := os.ReadFile(junit)
 	require.NoError(t, err)
 	require.Contains(t, string(xml), "<failure")

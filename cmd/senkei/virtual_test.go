@@ -157,6 +157,16 @@ func TestAHuntOnVirtualTimeStopsAtAViolation(t *testing.T) {
 	require.Contains(t, out, "Shrunk to 1 fault")
 }
 
+// The deposed leader answers a read from its own state only while it has no uncommitted entry, so a single write hides the
+// bug.
+func TestHuntFindsABugThatWritersHide(t *testing.T) {
+	// The hunt's first seeds show the bug. The budget is large so that it ends no run on a busy machine.
+	out := newSimulator(t).run(exitInvalid, "hunt", quarryDescription, "--runtime=sim", "--set=bug=idle-leader-reads",
+		"--seed=1", "--budget=10m", "--verbose")
+	require.Contains(t, out, "stale read")
+	require.Regexp(t, `the scene "(pause|isolate)-leader-reads"`, out)
+}
+
 func TestWhatCannotBeSimulatedIsNoViolation(t *testing.T) {
 	s := newSimulator(t)
 	run := []string{"run", "--runtime=sim", "--system", goStore, "--seed=1", "--time=10s"}

@@ -4,7 +4,7 @@ vars: {bug: ""}
 ports: {client: 8000, peer: 8001}
 processes:
   quarry:
-    binary: quarry
+    package: .
     args:
       - -id={{.ID}}
       - -data={{.Data}}
