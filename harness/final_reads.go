@@ -146,7 +146,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 
 	unread, began := r.baseline.Unread(), r.cluster.Now()
 	defer func() { // an interruption must not hide a long wait
-		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.recoveryTime()/2 {
+		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.RecoveryTime()/2 {
 			r.noteSymptom("no node had returned %s for %v after the faults", textfmt.JoinFirst(unread, 5), waited.Round(time.Second))
 		}
 	}()

@@ -101,7 +101,7 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 			Prepare: history.NameClients(t.Clients, len(t.clientNodes())),
 		},
 		Property: w.Property, Limits: o.Limits, Certificate: output.File(o.Certificate),
-		Run: &pipeline.RunStages{Check: j.check, Write: j.write, MayBeEmpty: t.hasOnlyProgram()},
+		Run: &pipeline.RunStages{Check: j.check, Write: j.write, MayBeEmpty: t.HasOnlyProgram()},
 	})
 	if err != nil {
 		return Result{}, err
@@ -154,7 +154,7 @@ func (j *runJudge) check(
 		unknown.Property = healthProperty
 		return checker.Merge("run", unknown), unknown, nil
 	}
-	if t.hasOnlyProgram() {
+	if t.HasOnlyProgram() {
 		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
 	}
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Runtime == Simulated, time.Duration(t.StartUp)
@@ -259,7 +259,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 // write implements pipeline.RunStages.Write.
 func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
 	t, h := j.test, checked.Ops
-	if t.hasOnlyProgram() {
+	if t.HasOnlyProgram() {
 		checked.Notes = nil // they say that the history is empty
 	}
 	r := ResultOf(checked)
@@ -271,7 +271,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
 	r.Observed, r.Missed, r.Fired, r.Situations = t.Observed, t.Missed, t.Fired, t.Situations
-	r.Assertions, r.OnlyProgram = t.ProgramOutcome.Held, t.hasOnlyProgram()
+	r.Assertions, r.OnlyProgram = t.ProgramOutcome.Held, t.HasOnlyProgram()
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}

@@ -87,9 +87,9 @@ func (t Test) surge() float64 {
 // awaitFirstSuccess runs the clients without faults until an operation succeeds. It reports false if none does within
 // the store's time to recover, or if there is no hope of it. Without clients, it waits until the nodes follow one leader.
 func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (serves bool, _ error) {
-	if r.test.hasOnlyProgram() {
+	if r.test.HasOnlyProgram() {
 		over := func() bool { return r.poller.hasRecovered(0) || r.nodesHaveExited() }
-		err := r.drive(ctx, phaseDriving, r.test.recoveryTime(), over)
+		err := r.drive(ctx, phaseDriving, r.test.RecoveryTime(), over)
 		return r.poller.hasRecovered(0), err
 	}
 	if !r.test.followsStore() {
@@ -99,7 +99,7 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 		hopeless := replies.isHopeless() && r.cluster.Now() >= unparsedTimeout
 		return r.loop.Counts().OK > 0 || hopeless || r.nodesHaveExited()
 	}
-	err := r.drive(ctx, phaseDriving, r.test.recoveryTime(), over)
+	err := r.drive(ctx, phaseDriving, r.test.RecoveryTime(), over)
 	return r.loop.Counts().OK > 0, err
 }
 
@@ -172,7 +172,7 @@ func delayed(s nemesis.Schedule, by time.Duration) nemesis.Schedule {
 func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	r.recordHealing(healed)
 	r.poller.resetBackoff()
-	within := r.test.recoveryTime()
+	within := r.test.RecoveryTime()
 	deadline := healed + within
 	recovered := func() bool { return r.poller.hasRecovered(healed) }
 	over := func() bool { return recovered() || r.nodesHaveExited() || r.hasDownNodes() }
@@ -189,7 +189,7 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	}
 
 	serves := recovered()
-	if r.test.hasOnlyProgram() {
+	if r.test.HasOnlyProgram() {
 		if err := r.compareReplicas(ctx); err != nil {
 			return err
 		}
@@ -231,7 +231,7 @@ func (r *run) readAndProbe(ctx context.Context, healed, deadline time.Duration) 
 	}
 	serves = r.loop.Counts().OK > before
 	if serves { // if no final read succeeded, reads from each node would fail too
-		if err := r.readReplicas(ctx, healed+r.test.recoveryTime()); err != nil {
+		if err := r.readReplicas(ctx, healed+r.test.RecoveryTime()); err != nil {
 			return false, err
 		}
 	}

@@ -46,7 +46,7 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: all, Duration: time.Duration(t.Time), Offers: offers, Skip: t.Skip,
 		Hold:     min(time.Duration(t.Hold), time.Duration(t.Time)),
 		Interval: min(time.Duration(t.Interval), time.Duration(t.Time)),
-		Recover:  t.recoveryTime(),
+		Recover:  t.RecoveryTime(),
 		// With fewer clients, all those that write may be bound to the nodes that are away.
 		MajorityServes: t.MajorityServes && t.Clients >= 2*len(t.Nodes),
 		CrashStop:      t.Crash == CrashStop,

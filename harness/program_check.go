@@ -51,7 +51,7 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 	}
 
 	// Without a history, nothing else shows that the faults met any traffic.
-	if untested := p.untestedKinds(faults); p.test.hasOnlyProgram() && len(untested) > 0 {
+	if untested := p.untestedKinds(faults); p.test.HasOnlyProgram() && len(untested) > 0 {
 		return thinEvidence(fmt.Sprintf("no %s fault took effect before the workload program exited at %s", untested[0],
 			textfmt.Duration(time.Duration(outcome.ExitedAt))))
 	}
@@ -115,7 +115,7 @@ func (p programProperty) violation() checker.Verdict {
 // withClients leaves a check out of runs in which Senkei's clients do nothing.
 func withClients(build RunProperty) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
-		if r.Test.hasOnlyProgram() {
+		if r.Test.HasOnlyProgram() {
 			return nil, nil
 		}
 		return build(r)

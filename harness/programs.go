@@ -35,9 +35,9 @@ type ProgramOutcome struct {
 	FinalAt  Duration `json:"final_at,omitzero"`  // when it was told to make its last checks
 }
 
-// hasOnlyProgram reports whether the workload program takes the place of Senkei's clients, so that the history has no
+// HasOnlyProgram reports whether the workload program takes the place of Senkei's clients, so that the history has no
 // operations.
-func (t Test) hasOnlyProgram() bool { return t.Workload == workloads.Program().Name }
+func (t Test) HasOnlyProgram() bool { return t.Workload == workloads.Program().Name }
 
 // programRunnerOf returns nil if the system has no programs of its user.
 func programRunnerOf(sys cluster.System) cluster.ProgramRunner {
@@ -58,7 +58,7 @@ func (t *Test) notePrograms(sys cluster.System) error {
 		_, t.WorkloadProgram = runner.HasPrograms()
 	}
 
-	if t.hasOnlyProgram() && !t.WorkloadProgram {
+	if t.HasOnlyProgram() && !t.WorkloadProgram {
 		return errors.New("the store has no workload program")
 	}
 	return nil
@@ -80,7 +80,7 @@ func (w *programWatcher) Due(now time.Duration) (time.Duration, error) {
 	w.next = now + programPollInterval
 	w.update()
 
-	if r := w.run; r.test.hasOnlyProgram() && w.workload != nil {
+	if r := w.run; r.test.HasOnlyProgram() && w.workload != nil {
 		r.injector.AssumeService(now, r.poller.hasRecovered)
 	}
 	return w.next, nil
@@ -127,7 +127,7 @@ func (w *programWatcher) hasFailed() bool { return w.run.test.ProgramOutcome.Fai
 
 // isSpent reports whether further faults would be in vain, because the only client has ended or found a failure.
 func (w *programWatcher) isSpent() bool {
-	return w.run.test.hasOnlyProgram() && (w.workload == nil || w.hasFailed())
+	return w.run.test.HasOnlyProgram() && (w.workload == nil || w.hasFailed())
 }
 
 // stop tells the workload program to end its traffic.
@@ -147,7 +147,7 @@ func (w *programWatcher) awaitLastChecks(ctx context.Context) error {
 	r.test.ProgramOutcome.FinalAt = Duration(r.cluster.Now())
 	w.workload.Finish()
 
-	limit := r.test.recoveryTime() + lastChecksMargin
+	limit := r.test.RecoveryTime() + lastChecksMargin
 	deadline := r.cluster.Now() + limit
 	err := r.drive(ctx, phaseLastChecks, deadline+recoveryTimeout, func() bool { return isOver() || r.isOverdue(deadline) })
 	if err == nil && !isOver() {

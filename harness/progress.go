@@ -210,7 +210,7 @@ func (p *progress) snapshot(now time.Duration, noticed []Violation) Snapshot {
 		Injecting: r.faults.underWay(), Injected: r.faults.take(), Faults: r.injector.InForce(),
 		Healing: r.injector.Healing(), HealErrors: r.injector.Unhealed(),
 		Led: r.poller.leaders, Leader: r.poller.currentLeader(), Term: r.poller.storeTerm(),
-		Violations: p.violations, Noticed: noticed, OnlyProgram: r.test.hasOnlyProgram() && r.programs.hasBegun,
+		Violations: p.violations, Noticed: noticed, OnlyProgram: r.test.HasOnlyProgram() && r.programs.hasBegun,
 	}
 
 	for _, n := range r.test.Nodes {

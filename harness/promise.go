@@ -106,7 +106,7 @@ func (t Test) promiseFor(p checker.Property) promise.Promise {
 		ignoresTime = !level.Implies(isolation.StrongSnapshotIsolation)
 	}
 	if pr.MayLag() || ignoresTime && t.Runtime != Simulated && t.Runtime != Maelstrom {
-		pr.Lag = t.recoveryTime()
+		pr.Lag = t.RecoveryTime()
 	}
 	return pr
 }
@@ -129,7 +129,7 @@ func (t Test) level() isolation.Level {
 // convergence returns a weaker property to check in place of p, for a store that promises only eventual
 // consistency. It returns nil for other stores, or if p has no weaker form.
 func (t Test) convergence(p checker.Property) checker.Property {
-	return t.guarantees().Convergence(p, t.recoveryTime())
+	return t.guarantees().Convergence(p, t.RecoveryTime())
 }
 
 // origins returns the property that a store whose replicas may lag has under any promise, also one that has no model for

@@ -229,7 +229,7 @@ func availability(kinds nemesis.Table) RunProperty {
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.owesNoKindOfFault(),
-			Applied: applied, Within: r.Test.recoveryTime(),
+			Applied: applied, Within: r.Test.RecoveryTime(),
 			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}

@@ -152,7 +152,7 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 
 	// Of what the weak models forbid, convergence covers the answers that are wrong at any time. The session guarantees
 	// need it too, because they say nothing about a value that nobody wrote.
-	settleTime := j.test.recoveryTime()
+	settleTime := j.test.RecoveryTime()
 	if len(j.test.Recovery.Gaps) > 0 { // the probe may have waited for a stale node, and the gap's verdict weighs that
 		settleTime = math.MaxInt64 / 2
 	}

@@ -137,7 +137,7 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 		notes = nodelog.LastLines(r.Dir.files(), slices.Sorted(maps.Keys(silent)))
 	}
 	return asProperty(expect.Served{
-		Healed: time.Duration(r.Test.Healed), Within: r.Test.recoveryTime(),
+		Healed: time.Duration(r.Test.Healed), Within: r.Test.RecoveryTime(),
 		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.doubtAboutSilence(),
 		Lasting: r.Test.lastingKinds(),
 	})

@@ -91,7 +91,7 @@ func (r *run) soakTime() time.Duration {
 	switch {
 	case r.test.onVirtualTime() && len(faults) > 0:
 		// The other half of the time to recover is left for a store that stumbles just then.
-		return max(soakTimeMin, min(r.test.recoveryTime()/2, soakTimeMax))
+		return max(soakTimeMin, min(r.test.RecoveryTime()/2, soakTimeMax))
 	case r.inspector != nil && slices.ContainsFunc(faults, restarts):
 		return soakTimeMin
 	default:
@@ -129,13 +129,13 @@ func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time
 	// A store that keeps making progress is only slow, and gets more time. If operations take long to fail, there may be
 	// too few failures by the deadline, so the probe goes on until there are enough.
 	limit := func() time.Duration {
-		patience := max(probeTimeMin, min(probe.Patience(), r.test.recoveryTime()))
+		patience := max(probeTimeMin, min(probe.Patience(), r.test.RecoveryTime()))
 		return max(deadline+finalReadsMargin, probe.LastProgress()+patience)
 	}
 	over := func() bool {
 		return r.loop.Exhausted() || r.hasDownNodes() || probe.IsFailing() && r.isOverdue(limit())
 	}
-	hardLimit := func() time.Duration { return limit() + r.test.recoveryTime() + healTimeout }
+	hardLimit := func() time.Duration { return limit() + r.test.RecoveryTime() + healTimeout }
 	for err == nil && !over() && r.cluster.Now() < hardLimit() {
 		if probe.IsFailing() {
 			r.renewClients(probe.LastProgress())
@@ -151,7 +151,7 @@ func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time
 		}
 		err = r.finishProbe(ctx, probe)
 	}
-	if err != nil && isFailing && waited >= r.test.recoveryTime()/2 {
+	if err != nil && isFailing && waited >= r.test.RecoveryTime()/2 {
 		r.noteSymptom("operations had been failing for %v, although no fault was in force", waited.Round(time.Second))
 	}
 	return err

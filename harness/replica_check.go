@@ -20,7 +20,7 @@ import (
 func (t Test) newComparison() *replicas.Comparison {
 	mayLoseWrites := t.guarantees().IsWeak() || t.Promised == "none" || t.Crash == KeepsNothing
 	return &replicas.Comparison{
-		Nodes: t.survivingClientNodes(), Within: t.recoveryTime(),
+		Nodes: t.survivingClientNodes(), Within: t.RecoveryTime(),
 		MayRollBack: mayLoseWrites || t.Crash == KeepsAcknowledged || t.ReplicasAtRest,
 	}
 }

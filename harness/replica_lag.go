@@ -79,7 +79,7 @@ func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 		}
 	}
 	if difference := r.lag.describeDifference(); difference != "" {
-		r.noteSymptom("a replica may be stuck: %s, %v after the last fault", difference, r.test.recoveryTime())
+		r.noteSymptom("a replica may be stuck: %s, %v after the last fault", difference, r.test.RecoveryTime())
 	}
 	return nil
 }

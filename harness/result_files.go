@@ -120,7 +120,7 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	if _, err := os.Stat(dir.Timeline()); err == nil && r.Porcupine != nil {
 		picture = filepath.Base(dir.Timeline())
 	}
-	if t.hasOnlyProgram() {
+	if t.HasOnlyProgram() {
 		t.Clients = 0
 	}
 	return report.Report{

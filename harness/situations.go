@@ -48,7 +48,7 @@ func (r *run) recordTested() {
 	t := &r.test
 	announced := t.Nemesis
 	t.Nemesis = r.injector.Tried(announced)
-	if t.mustRecover() && len(announced) > 0 && !t.hasOnlyProgram() {
+	if t.mustRecover() && len(announced) > 0 && !t.HasOnlyProgram() {
 		t.Situations = r.situations.Situations()
 	}
 
@@ -84,6 +84,6 @@ func (r *run) recordTested() {
 
 // owesSituations reports whether the planned run should see every situation that its scenes aim at.
 func (t Test) owesSituations() bool {
-	hasSteeredClients := t.followsStore() && !t.hasOnlyProgram()
+	hasSteeredClients := t.followsStore() && !t.HasOnlyProgram()
 	return t.Profile == nemesis.DefaultMix && hasSteeredClients && time.Duration(t.Time) >= situationsTime
 }

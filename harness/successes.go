@@ -53,7 +53,7 @@ func (r *run) noteStalledWrites() {
 		isWaiting = !r.successes.anySince(time.Duration(r.test.Healed))
 	}
 	since := max(calmSince, r.successes.writeEnd)
-	if isWaiting && r.successes.writeEnd > 0 && r.isOverdue(since+r.test.recoveryTime()/2) {
+	if isWaiting && r.successes.writeEnd > 0 && r.isOverdue(since+r.test.RecoveryTime()/2) {
 		r.noteSymptom("no write had succeeded for %v, although no fault was in force",
 			(r.cluster.Now() - since).Round(time.Second))
 	}

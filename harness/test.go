@@ -321,8 +321,8 @@ func (t Test) owesNoKindOfFault() bool {
 	return t.onVirtualTime() && t.Profile == nemesis.MixedProfile
 }
 
-// recoveryTime returns how long the store may take to serve once no fault is in force.
-func (t Test) recoveryTime() time.Duration { return cmp.Or(time.Duration(t.Recover), recoveryTimeout) }
+// RecoveryTime returns how long the store may take to serve once no fault is in force.
+func (t Test) RecoveryTime() time.Duration { return cmp.Or(time.Duration(t.Recover), recoveryTimeout) }
 
 // roles returns the roles of the nodes. If t.Roles is empty, all nodes share a single role.
 func (t Test) roles() cluster.Roles { return t.Roles.For(t.Nodes) }

@@ -16,7 +16,6 @@ import (
 	"senkei/internal/batch/tally"
 	"senkei/internal/run/runresult"
 	"senkei/internal/run/systems"
-	"senkei/workloads"
 )
 
 // This file prints the output of "senkei run". Most of its verdict comes from result.go.
@@ -44,7 +43,7 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 func describeTest(t harness.Test, why string) string {
 	kinds := cmp.Or(strings.Join(t.Nemesis, ", "), "no faults")
 	load := fmt.Sprintf("workload %s with %d clients", t.Workload, t.Clients)
-	if t.Workload == workloads.Program().Name {
+	if t.HasOnlyProgram() {
 		load = "only the workload program"
 	}
 	return fmt.Sprintf("%s on %s (%s), %s for %v, %s, seed %d",

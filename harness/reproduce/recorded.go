@@ -16,7 +16,6 @@ import (
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
-	"senkei/workloads"
 )
 
 // Recorded holds the operations and faults of a run in a form that can be replayed and shrunk. Times are
@@ -198,7 +197,7 @@ func verbatimSettings(t harness.Test) harness.Test {
 // String describes the size of the run.
 func (r Recorded) String() string {
 	faults := fmt.Sprintf("%s in %v", textfmt.Count(len(r.Faults), "fault"), time.Duration(r.Test.Time).Round(100*time.Millisecond))
-	if r.Test.Workload == workloads.Program().Name {
+	if r.Test.HasOnlyProgram() {
 		return "the workload program and " + faults
 	}
 

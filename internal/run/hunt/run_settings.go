@@ -55,7 +55,7 @@ func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Du
 		setup.Time = min(setup.Time, harness.Duration(time.Duration(len(attacks))*ownFaultTime))
 	}
 	if first.testsAvailability() { // an outage that is cut short would leave the run undecided
-		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(runsetup.RecoveryTime(setup.Test)))
+		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(setup.RecoveryTime()))
 	}
 
 	h.chooseLoad(&setup.Test, first)

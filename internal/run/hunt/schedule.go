@@ -7,7 +7,6 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
@@ -30,7 +29,7 @@ func (h *Hunt) schedule(t harness.Test, attacks []*Attack, snapshotTime time.Dur
 	rng := rand.New(rand.NewPCG(t.Seed, 3)) // the seed's stream for faults; see harness.Plan
 	profile := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: h.offers, Hold: time.Duration(t.Hold), Skip: t.Skip,
-		CrashStop: h.isCrashStop, MajorityServes: t.MajorityServes, Recover: runsetup.RecoveryTime(t),
+		CrashStop: h.isCrashStop, MajorityServes: t.MajorityServes, Recover: t.RecoveryTime(),
 	}
 	var s nemesis.Schedule
 	for i, a := range attacks {

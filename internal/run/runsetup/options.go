@@ -264,6 +264,3 @@ func DecidableOpsPerKey(workload string, n int) int {
 	}
 	return n
 }
-
-// RecoveryTime returns how long the store of t may take to recover.
-func RecoveryTime(t harness.Test) time.Duration { return cmp.Or(time.Duration(t.Recover), time.Minute) }

@@ -168,7 +168,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	if sys.HasWorkloadProgram() {
 		t.ProgramSeed = t.Seed
 	}
-	if t.Workload == workloads.Program().Name { // only Senkei's clients show whether the store serves
+	if t.HasOnlyProgram() { // only Senkei's clients show whether the store serves
 		t.MajorityServes = false
 	}
 	if len(sys.Roles().Nodes()) > 0 || !o.namesNodes() {
@@ -318,7 +318,7 @@ func (f *ScheduleText) Parse(
 		t.Time = harness.Duration(short.Enough)
 		s, notes, err = run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
 	}
-	if err == nil && t.Workload == workloads.Program().Name {
+	if err == nil && t.HasOnlyProgram() {
 		err = checkNeedsNoClients(s)
 	}
 	if err != nil {

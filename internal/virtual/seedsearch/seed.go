@@ -117,7 +117,7 @@ func (s *sweeper) runOpening(ctx context.Context, setup runsetup.Options, scene 
 	setup.Rate = openingRate
 	setup.Time = harness.Duration(openingTime)
 	if scene == nemesis.AvailabilityScene {
-		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(runsetup.RecoveryTime(setup.Test)))
+		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(setup.RecoveryTime()))
 	}
 	return s.runSetup(ctx, setup)
 }
@@ -126,7 +126,7 @@ func (s *sweeper) runOpening(ctx context.Context, setup runsetup.Options, scene 
 // must be reported in the place of the seed. A sweep with openings has chosen its own scenes.
 func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options) (failed *experiment.Run, _ error) {
 	isFirst := setup.Seed == s.First && s.Last != s.First && len(s.Openings) == 0
-	if !isFirst || !s.hasOutages() || setup.Workload == workloads.Program().Name {
+	if !isFirst || !s.hasOutages() || setup.HasOnlyProgram() {
 		return nil, nil
 	}
 
@@ -280,7 +280,7 @@ func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64
 	rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	length = lengths[rng.IntN(len(lengths))]
 	if s.hasOutages() && rng.IntN(lastingOutageOneIn) == 0 {
-		return lastingOutageRate, nemesis.OutageRunTime(runsetup.RecoveryTime(setup.Test))
+		return lastingOutageRate, nemesis.OutageRunTime(setup.RecoveryTime())
 	}
 	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }
