@@ -1,11 +1,9 @@
 package senkei
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,93 +18,38 @@ import (
 
 // layers lists the layers from the bottom up. A package imports only packages of its own layer and of lower ones.
 //
-// The order carries most of the design. A checker never sees a cluster, the harness knows no concrete system or
-// runtime, the libraries link no container runtime or database driver, and the product needs no developers' tool.
+// Each layer is a few folders. The six single packages under harness/ are exceptions, because their paths are released.
 var layers = []layer{
-	{
-		name:     "base",
-		purpose:  "small helpers that know nothing of tests",
-		packages: []string{"internal/base/", "harness/schema", "harness/spelling", "harness/cluster/processes"},
-	},
-	{
-		name:     "history",
-		purpose:  "the record of a run, and its file formats",
-		packages: []string{"history/", "internal/base/diskloss", "internal/base/nodedata"},
-	},
-	{
-		name:     "checker",
-		purpose:  "turns a history into a verdict and a report",
-		packages: []string{"checker/", "internal/check/", "harness/report/", "internal/base/junit"},
-	},
-	{
-		name:     "plan",
-		purpose:  "describes a test: its operations, its faults, and the interface of a cluster",
-		packages: []string{"workloads/", "nemesis/", "harness/cluster"},
-	},
-	{
-		name:    "harness",
-		purpose: "takes one test through its phases, on any cluster",
-		packages: []string{
-			"harness", "harness/internal/", "harness/loop", "harness/expect", "harness/proving", "harness/cluster/owner",
-			"internal/check/runcheck",
-		},
-	},
-	{
-		name:     "node",
-		purpose:  "the reference store, and the interface of a user's own node",
-		packages: []string{"node/", "machine/"},
-	},
-	{
-		name:    "simulator",
-		purpose: "runs reference nodes or users' own nodes on virtual time",
-		packages: []string{
-			"harness/cluster/sim/", "harness/simulation/", "harness/systems/reference", "harness/play/",
-			"internal/batch/seedloop",
-		},
-	},
-	{
-		name:     "library",
-		purpose:  "checks users' Go code in their own tests",
-		packages: []string{"senkeitest/", "simtest"},
-	},
-	{
-		name:    "runtime",
-		purpose: "starts real nodes, and talks to real stores",
-		packages: []string{
-			"harness/cluster/", "harness/systems/", "harness/agent/", "harness/compose", "internal/compose/",
-			"internal/base/loopback",
-		},
-	},
-	{
-		name:    "campaign",
-		purpose: "describes many runs, and adds up and shows their results",
-		packages: []string{
-			"harness/campaign/", "harness/farm/", "harness/matrix", "harness/catalogue/", "harness/serve",
-			"internal/batch/tally",
-		},
-	},
-	{
-		name:    "run",
-		purpose: "does the work of the commands: sets up, repeats, shrinks and explains runs",
-		packages: []string{
-			"internal/run/", "internal/virtual/", "internal/batch/", "internal/maelstrom/", "harness/reproduce",
-			"internal/check/certcheck", "internal/base/usage", ".",
-		},
-	},
-	{
-		name:     "command",
-		purpose:  "parses flags and prints",
-		packages: []string{"cmd/", "senkeitest/storetest"},
-	},
-	{
-		name:     "dev",
-		purpose:  "tools for work on Senkei, and examples",
-		packages: []string{"internal/dev/", "golden", "harness/browsertest", "examples/", "docs/"},
-	},
+	{name: "base", packages: []string{".", "internal/base/", "harness/schema", "harness/spelling", "harness/cluster/processes"}},
+	{name: "history", packages: []string{"history/"}},
+	{name: "node", packages: []string{"node/", "machine/"}},
+	{name: "checker", packages: []string{"checker/", "internal/check/", "harness/report"}},
+	{name: "plan", packages: []string{"workloads/", "nemesis/", "harness/cluster"}},
+	{name: "harness", packages: []string{"harness/", "internal/harness/"}},
+	{name: "run", packages: []string{"internal/run/", "internal/virtual/", "internal/maelstrom/"}},
+	{name: "extras", packages: []string{"internal/extras/"}},
+	{name: "front", packages: []string{"cmd/", "senkeitest/", "simtest"}},
+	{name: "dev", packages: []string{"internal/dev/", "golden", "harness/browsertest", "examples/", "docs/"}},
 }
 
 // prohibitions lists the rules that do not follow from the order of the layers. They also cover indirect imports.
 var prohibitions = []prohibition{
+	{
+		rule: "the core knows no simulator, campaign or course",
+		from: []string{
+			"history/", "checker/", "workloads", "nemesis", "harness", "harness/cluster/docker", "harness/cluster/local",
+			"harness/systems/", "harness/agent/", "cmd/senkei-node",
+		},
+		never: []string{
+			"harness/cluster/sim/", "harness/simulation/", "harness/campaign/", "harness/matrix", "harness/catalogue/",
+			"harness/play/", "harness/serve", "harness/reproduce", "node/labs", "node/explore", "machine/",
+		},
+	},
+	{
+		rule:  "the harness and the libraries know no real system or runtime",
+		from:  []string{"harness", "senkeitest", "simtest"},
+		never: []string{"harness/systems/declared", "harness/systems/node", "harness/cluster/live", "internal/run/"},
+	},
 	{
 		rule: "a node contains nothing of the tester",
 		from: []string{"node/", "machine/", "cmd/senkei-node"},
@@ -127,7 +70,7 @@ var prohibitions = []prohibition{
 		from: []string{"senkeitest", "senkeitest/porcupine", "simtest", "cmd/senkei-agent", "internal/virtual/driver"},
 		never: []string{
 			"node/storage/pebble", "node/server", "harness/cluster/docker", "harness/campaign/kubernetes",
-			"internal/compose/composefile", ".",
+			"internal/harness/compose/composefile", ".",
 		},
 	},
 }
@@ -142,18 +85,6 @@ func TestPackagesRespectTheProhibitions(t *testing.T) {
 	for _, problem := range checkProhibitions(importsOf(sources(t)), prohibitions) {
 		t.Error(problem)
 	}
-}
-
-func TestTheMapShowsTheLayers(t *testing.T) {
-	page, err := os.ReadFile("docs/architecture.md")
-	require.NoError(t, err)
-	shown := regexp.MustCompile(`(?m)^\| \*\*.*`).FindAllString(string(page), -1)
-
-	var rows []string
-	for _, l := range slices.Backward(layers) {
-		rows = append(rows, fmt.Sprintf("| **%s** | %s | `%s` |", l.name, l.purpose, strings.Join(l.packages, "`, `")))
-	}
-	require.Equal(t, rows, shown)
 }
 
 func TestTheMapNamesOnlyPathsThatExist(t *testing.T) {

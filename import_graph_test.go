@@ -73,7 +73,6 @@ func (g importGraph) shortestChain(from string, isTarget func(pkg string) bool) 
 // A layer is a group of packages that may import each other.
 type layer struct {
 	name     string
-	purpose  string
 	packages []string // patterns
 }
 

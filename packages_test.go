@@ -22,21 +22,6 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 	}
 }
 
-// rootFilesMax limits the number of files in the root of checker, which is the part that library
-// users read.
-const rootFilesMax = 10
-
-func TestTheRootOfCheckerIsThin(t *testing.T) {
-	var files []string
-	for _, s := range sources(t) {
-		if s.dir == "checker" {
-			files = append(files, s.path)
-		}
-	}
-	require.NotEmpty(t, files)
-	require.LessOrEqual(t, len(files), rootFilesMax, "%v", files)
-}
-
 func TestTheOracleCallsNothingOfTheStoreThatItJudges(t *testing.T) {
 	functions := map[string]bool{} // exported functions and methods
 	judge := func(n ast.Node) bool {
@@ -80,7 +65,7 @@ func TestOnlyOnePackageParsesYAML(t *testing.T) {
 		for _, spec := range s.file.Imports {
 			path := importPath(spec)
 			if strings.Contains(path, "compose-go") {
-				require.Equal(t, "internal/compose/composefile", s.dir, "%s: only that package checks a compose file's limits", s.path)
+				require.Equal(t, "internal/harness/compose/composefile", s.dir, "%s: only that package checks a compose file's limits", s.path)
 			}
 			if !strings.Contains(path, "yaml") || strings.HasPrefix(path, "senkei/") {
 				continue

@@ -22,7 +22,7 @@ var pure = []string{
 
 	// history
 	"history", "history/edn/", "history/instant", "history/internal/", "history/porcupinelog", "history/table",
-	"history/txn/", "internal/base/diskloss",
+	"history/txn/", "internal/check/diskloss",
 
 	// checker
 	"checker/", "internal/check/changes", "internal/check/converge", "internal/check/observed",

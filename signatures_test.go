@@ -76,14 +76,14 @@ func constantsOfType(s source, pkg, name string) (values []string) {
 
 // mayLackKind lists the packages and files that set a status of Invalid without a kind, with the reason.
 var mayLackKind = map[string]string{
-	"checker/consistency":      "its own type of verdict; sessions.go converts it",
-	"checker/isolation":        "its own type of verdict; property.go converts it",
-	"harness/expect/expect.go": "Expectation.check adds the kind",
-	"internal/batch/tally":     "verdicts on many runs",
-	"internal/run/proof":       "verdicts on many runs",
+	"checker/consistency":          "its own type of verdict; sessions.go converts it",
+	"checker/isolation":            "its own type of verdict; property.go converts it",
+	"harness/expect/expect.go":     "Expectation.check adds the kind",
+	"internal/check/tally":         "verdicts on many runs",
+	"internal/extras/replay/proof": "verdicts on many runs",
 
 	"internal/run/experiment/experimenttest": "a fake, whose runs come with their signatures",
-	"internal/run/replay/plan.go":            "the outcome of a plan comes with its signatures",
+	"internal/extras/replay/plan.go":         "the outcome of a plan comes with its signatures",
 	"internal/check/converge/converge.go":    "every finding has a kind",
 	"internal/maelstrom/figures.go":          "its verdicts have a kind whatever their status",
 }

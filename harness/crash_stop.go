@@ -6,10 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/internal/promise"
 	"senkei/history"
-	"senkei/internal/base/nodedata"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/nodedata"
+	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 

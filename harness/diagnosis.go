@@ -1,8 +1,8 @@
 package harness
 
 import (
-	"senkei/harness/internal/rundir"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/harness/rundir"
 )
 
 // WriteDiagnosis masks the secrets in the result of "senkei why", and stores it with the run. The reports show it once

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/nodelog"
 	"senkei/internal/base/diskspace"
+	"senkei/internal/harness/nodelog"
 	"senkei/nemesis"
 )
 

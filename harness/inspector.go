@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/recovery"
 	"senkei/harness/loop"
 	"senkei/history"
+	"senkei/internal/harness/recovery"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/signature"
 )
 

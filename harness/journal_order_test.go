@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/signature"
 )
 

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/internal/promise"
-	"senkei/harness/internal/recovery"
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/history/formats"
@@ -20,6 +18,8 @@ import (
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/secondopinion"
 	"senkei/internal/check/violation"
+	"senkei/internal/harness/promise"
+	"senkei/internal/harness/recovery"
 	"senkei/workloads"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/internal/assertions"
-	"senkei/harness/internal/nodelog"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/harness/assertions"
+	"senkei/internal/harness/nodelog"
 	"senkei/nemesis"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/expect"
-	"senkei/harness/internal/recovery"
 	"senkei/internal/check/replicas"
-	"senkei/internal/check/runcheck"
 	"senkei/internal/check/signature"
+	"senkei/internal/harness/recovery"
+	"senkei/internal/harness/runcheck"
 )
 
 // This file decides which notes of a result are warnings. The terminal, the reports, hunts and sweeps all take their

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 

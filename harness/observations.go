@@ -6,8 +6,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
-	"senkei/harness/internal/rundir"
 	"senkei/harness/loop"
+	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 

@@ -2,8 +2,8 @@ package harness
 
 import (
 	"senkei/harness/cluster"
-	"senkei/harness/internal/rundir"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
+	"senkei/internal/harness/rundir"
 )
 
 // powerCutReporter is a cluster that knows what its power cuts took.

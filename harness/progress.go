@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/internal/nodelog"
-	"senkei/harness/internal/rundir"
 	"senkei/harness/loop"
 	"senkei/history"
+	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/rundir"
 )
 
 // Snapshot is the state of a run, as shown in a progress display.

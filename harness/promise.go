@@ -10,10 +10,10 @@ import (
 	"senkei/checker/consistency"
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
-	"senkei/harness/internal/promise"
 	"senkei/history"
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
+	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

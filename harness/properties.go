@@ -8,12 +8,12 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/expect"
-	"senkei/harness/internal/nodelog"
-	"senkei/harness/internal/recovery"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/runcheck"
+	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/recovery"
+	"senkei/internal/harness/runcheck"
 	"senkei/nemesis"
 )
 

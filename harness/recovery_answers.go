@@ -14,10 +14,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
-	"senkei/harness/internal/promise"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/check/judge"
+	"senkei/internal/harness/promise"
+	"senkei/internal/harness/recovery"
 )
 
 // This file checks the answers that the store gave to the probe after the faults. The probe's operations are not part

@@ -9,10 +9,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/expect"
-	"senkei/harness/internal/nodelog"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/recovery"
 	"senkei/workloads"
 )
 

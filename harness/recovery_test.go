@@ -13,8 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
+	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

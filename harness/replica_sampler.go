@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/rundir"
 	"senkei/history"
 	"senkei/internal/check/replicas"
+	"senkei/internal/harness/rundir"
 )
 
 // This file asks the replicas for their index and hash during a run. replica_check.go judges the answers.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"senkei/harness/expect"
-	"senkei/harness/internal/promise"
 	"senkei/history"
 	"senkei/internal/check/violation"
+	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/internal/nodelog"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
+	"senkei/internal/harness/nodelog"
 )
 
 // This file writes the outputs of Judge: result.json, the bug report, the report and the timeline.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/internal/promise"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/secondopinion"
 	"senkei/internal/check/signature"
+	"senkei/internal/harness/promise"
 )
 
 // This file asks Porcupine for its verdict on each key of a run, and compares it with that of Senkei's checker.

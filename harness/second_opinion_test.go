@@ -19,8 +19,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/browsertest"
 	"senkei/history"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
 	"senkei/workloads"
 )
 

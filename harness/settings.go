@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/recovery"
+	"senkei/internal/harness/recovery"
 )
 
 // The fields of a [Test] are of three kinds. Its settings decide what the run does, its provenance says where and when

@@ -8,12 +8,12 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/expect"
-	"senkei/harness/internal/assertions"
-	"senkei/harness/internal/promise"
-	"senkei/harness/internal/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
+	"senkei/internal/harness/assertions"
+	"senkei/internal/harness/promise"
+	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 

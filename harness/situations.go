@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/situation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/situation"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -9,10 +9,10 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
-	"senkei/harness/internal/recovery"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/check/facts"
+	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/internal/nodelog"
-	"senkei/harness/internal/timeline"
 	"senkei/history"
-	"senkei/internal/base/diskloss"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/facts"
 	"senkei/internal/check/judge"
+	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/timeline"
 )
 
 // This file fills timeline.log.

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/run/recording"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/runresult"
 	"senkei/internal/run/runsetup"
 )

@@ -11,7 +11,7 @@ import (
 	"senkei/harness/catalogue"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/node/bugs"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"senkei/harness/catalogue"
 	"senkei/harness/simulation"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/cataloguerunner"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/cataloguerunner"
+	"senkei/internal/extras/sweep"
+	"senkei/internal/run/usage"
 	"senkei/node/bugs"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/run/usage"
 )
 
 // campaignCommand returns "senkei campaign". A campaign is a YAML file that describes many tests. It is split

@@ -11,8 +11,8 @@ import (
 
 	"senkei/harness/campaign"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/campaignrunner"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/campaignrunner"
 )
 
 // This file prints the verdict on a campaign.

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/harness/campaign"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/run/usage"
 )
 
 // podFlags configure the pods of a campaign.

@@ -8,7 +8,7 @@ import (
 
 	"senkei/harness/campaign"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/sweep"
 )
 
 // campaignProgress shows a status line with the number of shards, runs and findings so far. Its methods are

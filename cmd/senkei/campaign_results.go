@@ -7,9 +7,9 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/campaign"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/usage"
 	"senkei/node/bugs"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness/campaign"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
 )
 
 const smallCampaign = "name: small\nsimulations: [{profile: swarm, seeds: 1-24, shards: 3}]\nhistories: {files: " +

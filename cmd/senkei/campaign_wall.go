@@ -9,9 +9,9 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/campaign/wall"
 	"senkei/harness/report"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
-	"senkei/internal/run/player"
+	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/extras/player"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei campaign wall", which writes one HTML page (the wall) with the findings of

@@ -17,12 +17,12 @@ import (
 	"senkei/harness/report"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runresult"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei check", which handles two kinds of input:

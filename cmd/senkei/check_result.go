@@ -10,8 +10,8 @@ import (
 	"senkei/checker"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/junit"
 	"senkei/internal/run/runresult"
 )
 

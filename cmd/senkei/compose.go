@@ -9,7 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/compose"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 func composeCommand() *cobra.Command {

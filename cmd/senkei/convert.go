@@ -13,8 +13,8 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/run/convert"
+	"senkei/internal/extras/convert"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei convert", which reads a history and writes it in another format. Package convert

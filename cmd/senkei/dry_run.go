@@ -13,9 +13,9 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/node/explore"
 )
 

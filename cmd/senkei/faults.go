@@ -15,9 +15,9 @@ import (
 	"senkei/harness/spelling"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

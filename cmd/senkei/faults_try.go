@@ -11,12 +11,12 @@ import (
 
 	"senkei/harness/proving"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
+	"senkei/internal/extras/setupcheck"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
-	"senkei/internal/run/setupcheck"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei faults try", which checks that fault injection works. On each runtime, it

@@ -12,8 +12,8 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
 )
 
 // This file shows the groups of a tally, as text, as JUnit cases and as JSON.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei help", and lays out the help of every command.

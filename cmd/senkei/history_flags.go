@@ -12,8 +12,8 @@ import (
 	"senkei/history/formats"
 	"senkei/history/instant"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/check/pipeline"
+	"senkei/internal/run/usage"
 )
 
 // historyFlags holds the flags that control how a history file is read. Several commands share them, such as

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/machine"
 	"senkei/machine/host"
 	"senkei/machine/program"

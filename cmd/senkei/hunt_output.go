@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
-	"senkei/internal/run/hunt"
+	"senkei/internal/check/junit"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/hunt"
 )
 
 // This file prints the progress and the outcome of "senkei hunt".

@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/base/junit"
-	"senkei/internal/batch/tally"
-	"senkei/internal/run/hunt"
+	"senkei/internal/check/junit"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/hunt"
 )
 
 func TestSummaryOfAHuntNamesAllThatItLeftOut(t *testing.T) {

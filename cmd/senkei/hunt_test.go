@@ -14,17 +14,17 @@ import (
 	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
-	"senkei/internal/run/hunt"
+	"senkei/internal/extras/hunt"
 	"senkei/internal/run/runsetup"
 )
 
-const quarryDescription = "../../internal/run/hunt/testdata/quarry/quarry.yaml"
+const quarryDescription = "../../internal/extras/hunt/testdata/quarry/quarry.yaml"
 
 // quarry builds the small store with switchable bugs, and returns the flags that name it.
 func quarry(t *testing.T, bug string) []string {
 	testlevel.Slow(t, testlevel.Build)
 	dir := t.TempDir()
-	testprogram.BuildIn(t, dir, "senkei/internal/run/hunt/testdata/quarry")
+	testprogram.BuildIn(t, dir, "senkei/internal/extras/hunt/testdata/quarry")
 	return []string{
 		"--system", quarryDescription, "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
 		"--runtime", "local", "--seed", "1", "--store", filepath.Join(dir, "store"),

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"senkei/history"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 // initialHelp is the help text of --initial.

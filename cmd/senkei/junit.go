@@ -16,11 +16,11 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/output"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/junit"
+	"senkei/internal/check/tally"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

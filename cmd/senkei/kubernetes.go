@@ -11,8 +11,8 @@ import (
 
 	"senkei/harness/campaign"
 	"senkei/harness/campaign/kubernetes"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/run/usage"
 )
 
 // This file holds the campaign code that needs the Kubernetes libraries. It is built only with the tag

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness/campaign"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
 )
 
 // This file replaces kubernetes.go in a build without the Kubernetes libraries. When a command needs those

@@ -13,9 +13,9 @@ import (
 	"senkei/checker"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/labrunner"
+	"senkei/internal/extras/labrunner"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/usage"
 	"senkei/node/labs"
 )
 

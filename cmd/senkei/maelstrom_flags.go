@@ -16,10 +16,10 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/resultsdir"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
+	"senkei/internal/run/usage"
 )
 
 // maelstromFlags are the flags of "senkei maelstrom test". Most of them take their names and meanings from Maelstrom's

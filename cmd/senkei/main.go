@@ -27,11 +27,11 @@ import (
 	"senkei/history"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/base/userimage"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runresult"
+	"senkei/internal/run/usage"
 )
 
 // Exit codes. A command exits with 0 if the verdict is valid, or if a certificate is verified. The codes are part of

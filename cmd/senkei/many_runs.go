@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/harness"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/launch"
 )
 

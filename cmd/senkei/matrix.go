@@ -11,10 +11,10 @@ import (
 	"senkei/harness"
 	"senkei/harness/matrix"
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei matrix", which runs every combination of several systems, workloads, faults

@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/matrix"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/campaignrunner"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/campaignrunner"
 )
 
 // This file prints the progress and the outcome of "senkei matrix".

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
-	"senkei/internal/run/recording"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/node/bugs"
 )

@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/play"
 	"senkei/harness/simulation"
-	"senkei/internal/base/usage"
-	"senkei/internal/run/player"
+	"senkei/internal/extras/player"
+	"senkei/internal/run/usage"
 	"senkei/machine/program"
 )
 

@@ -12,7 +12,7 @@ import (
 	"senkei/harness/browsertest"
 	"senkei/harness/play"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/run/player"
+	"senkei/internal/extras/player"
 	"senkei/machine/program"
 )
 

@@ -15,7 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/signature"
-	"senkei/internal/run/recording"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )

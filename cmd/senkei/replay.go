@@ -13,11 +13,11 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
-	"senkei/internal/run/recording"
-	"senkei/internal/run/replay"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei replay" and "senkei run --replay". Package replay does the work. What a replay prints

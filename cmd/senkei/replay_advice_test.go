@@ -9,10 +9,10 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/check/signature"
+	"senkei/internal/extras/replay/proof"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
-	"senkei/internal/run/proof"
-	"senkei/internal/run/recording"
 )
 
 func TestAProofSaysHowToGetPastOtherFailures(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/run/recording"
-	"senkei/internal/run/replay"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/virtual/delve"
 )
 

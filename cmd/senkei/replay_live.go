@@ -8,8 +8,8 @@ import (
 
 	"senkei/checker"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/run/proof"
-	"senkei/internal/run/replay"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/proof"
 )
 
 // This file prints the replays of a run on real nodes.

@@ -17,12 +17,12 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
-	"senkei/internal/run/proof"
-	"senkei/internal/run/recording"
-	"senkei/internal/run/replay"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/proof"
+	"senkei/internal/extras/replay/recording"
+	"senkei/internal/run/usage"
 )
 
 // This file implements "senkei replay --seeds" and --save. Package replay prepares the trial, and package proof has

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/run/replay"
+	"senkei/internal/extras/replay"
 )
 
 // This file prints the replay of a run of the harness on virtual time.

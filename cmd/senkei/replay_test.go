@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/batch/sweep"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/extras/sweep"
 )
 
 // copyGoStore returns a new checkout of the store in testdata/gostore, with a space in its name.

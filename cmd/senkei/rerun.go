@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/internal/base/child"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/run/usage"
 )
 
 // commandLine reconstructs cmd's arguments for another senkei process.

@@ -13,7 +13,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/diskspace"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 	"senkei/internal/run/runresult"
 	"senkei/internal/run/systems"
 )

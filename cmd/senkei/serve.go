@@ -12,7 +12,7 @@ import (
 
 	"senkei/harness/serve"
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 func serveCommand() *cobra.Command {

@@ -17,10 +17,10 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/sweep"
 	"senkei/internal/check/signature"
+	"senkei/internal/extras/sweep"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/usage"
 	"senkei/workloads"
 )
 

@@ -12,7 +12,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/sim"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/sweep"
 	"senkei/internal/run/binaries"
 	"senkei/nemesis"
 	"senkei/node/marks"

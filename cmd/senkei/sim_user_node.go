@@ -15,9 +15,9 @@ import (
 	"senkei/harness/simulation"
 	"senkei/harness/simulation/trial"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/sweep"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/sweep"
+	"senkei/internal/run/usage"
 	"senkei/machine"
 	"senkei/machine/program"
 )

@@ -12,7 +12,7 @@ import (
 	"senkei/harness/simulation/trial"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/run/recording"
+	"senkei/internal/extras/replay/recording"
 )
 
 // This file holds the paragraphs of the verdict of "senkei sim --node".

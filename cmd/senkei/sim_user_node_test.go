@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/sweep"
 )
 
 func TestFailingUserNodeIsSavedAndReplayed(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // addSystemArgument lets cmd take the value of its flag --system as an argument. The command itself sees only the flag.

@@ -13,12 +13,12 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
+	"senkei/internal/extras/setupcheck"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
-	"senkei/internal/run/setupcheck"
 	"senkei/internal/run/trial"
+	"senkei/internal/run/usage"
 )
 
 // systemCommand returns "senkei system", whose subcommands work with store descriptions.

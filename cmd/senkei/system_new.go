@@ -8,8 +8,8 @@ import (
 
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/extras/scaffold"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/run/scaffold"
 )
 
 // systemNewCommand returns "senkei system new".

@@ -9,7 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 	"senkei/internal/run/runresult"
 )
 

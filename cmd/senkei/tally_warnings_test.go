@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 )
 
 func TestAVerdictOnManyRunsGivesEachWarningOnce(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/sweep"
 )
 
 func TestTimeLeftFollowsThePace(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/matrix"
 	"senkei/history"
-	"senkei/internal/batch/campaignrunner"
+	"senkei/internal/extras/campaignrunner"
 )
 
 // shownLines returns the lines of the last verdict in output as a terminal of 100 columns shows them, without the

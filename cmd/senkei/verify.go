@@ -12,8 +12,8 @@ import (
 	"senkei/checker/certificate"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/check/certcheck"
+	"senkei/internal/extras/certcheck"
+	"senkei/internal/run/usage"
 )
 
 // verifyCommand returns "senkei verify". A certificate is a file with the evidence for a verdict. Package

@@ -10,7 +10,7 @@ import (
 	"senkei/checker/certificate"
 	"senkei/history"
 	"senkei/history/txn"
-	"senkei/internal/check/certcheck"
+	"senkei/internal/extras/certcheck"
 )
 
 // printLevelsProof prints the outcome of verifying a certificate of isolation levels against the history at path.

@@ -14,10 +14,10 @@ import (
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/base/usage"
+	"senkei/internal/check/junit"
 	"senkei/internal/run/runresult"
+	"senkei/internal/run/usage"
 )
 
 func viewCommand() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/coverage"
 )
 

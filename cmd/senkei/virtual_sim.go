@@ -11,14 +11,14 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/sweep"
+	"senkei/internal/extras/sweep"
+	"senkei/internal/extras/sweep/seedsearch"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/seedsearch"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

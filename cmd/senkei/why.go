@@ -18,17 +18,17 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/resultsdir"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/judge"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/recording"
+	"senkei/internal/extras/why"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"
-	"senkei/internal/run/recording"
-	"senkei/internal/run/replay"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/why"
+	"senkei/internal/run/usage"
 )
 
 // These bound the verdict's reason and the search's conclusion, so that they fit on one screen with the places.

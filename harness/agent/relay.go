@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/yamux"
 
-	"senkei/harness/internal/duplex"
+	"senkei/internal/harness/duplex"
 )
 
 // This file implements a relay, which tunnels many TCP connections through a single byte stream. The harness

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 )
 
 // Summary holds the totals over all shards of a Result. Result.Summary computes it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 )
 
 // This file stores a shard's tally in its result, and adds those up again. The verdict is therefore the same however

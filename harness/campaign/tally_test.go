@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
 )
 
 func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {

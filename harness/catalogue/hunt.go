@@ -9,7 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/batch/seedloop"
+	"senkei/internal/harness/seedloop"
 	"senkei/node/bugs"
 	"senkei/node/bugs/chosen"
 	"senkei/workloads"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/junit"
+	"senkei/internal/check/junit"
 	"senkei/internal/check/signature"
 )
 

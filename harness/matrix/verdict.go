@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 )
 
 // Worst returns the status that decides the matrix's exit code. From worst to best, the order is Failed, Violation,

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"senkei/harness/report"
-	"senkei/internal/base/nodedata"
+	"senkei/internal/check/nodedata"
 )
 
 // Handler returns the handler for these routes:

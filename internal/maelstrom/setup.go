@@ -13,9 +13,9 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

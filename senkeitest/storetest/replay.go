@@ -13,10 +13,10 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/proof"
+	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/proof"
-	"senkei/internal/run/recording"
-	"senkei/internal/run/replay"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/virtual/simcontainer"
 )

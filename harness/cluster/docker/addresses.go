@@ -11,7 +11,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file makes the nodes of a compose file swap their IP addresses. Docker frees the address of a container that

@@ -11,7 +11,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/history"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // composedEchoNodes returns a compose project of three echo nodes, which know each other by name.

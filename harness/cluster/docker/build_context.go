@@ -15,7 +15,7 @@ import (
 	"github.com/moby/patternmatcher/ignorefile"
 
 	"senkei/internal/base/resultsdir"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file lists the files that a Dockerfile build needs (its build context), and stores the list in a

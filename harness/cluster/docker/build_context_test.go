@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 func TestAFolderOfRunsIsInTheBuildContextOnlyIfItIsAPackageToo(t *testing.T) {

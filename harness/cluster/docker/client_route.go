@@ -10,7 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/base/loopback"
+	"senkei/internal/harness/loopback"
 )
 
 // This file connects clients to the nodes. Each port of a node has a gate on 127.0.0.1 (see gate.go). The gate dials

@@ -19,7 +19,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/history"
 	"senkei/internal/base/redact"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // removeTimeout limits how long it may take to remove all of a run's containers, volumes and networks.

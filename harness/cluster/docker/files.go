@@ -11,7 +11,7 @@ import (
 
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/base/nodedata"
+	"senkei/internal/check/nodedata"
 )
 
 // ReadFile copies a file out of a node's container. The container need not be running. If the node runs several

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"senkei/harness/internal/duplex"
-	"senkei/internal/base/loopback"
+	"senkei/internal/harness/duplex"
+	"senkei/internal/harness/loopback"
 )
 
 // A gate is the address on 127.0.0.1 at which clients reach one port of a node. It forwards connections to the node,

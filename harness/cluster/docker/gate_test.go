@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/agent"
-	"senkei/internal/base/loopback"
+	"senkei/internal/harness/loopback"
 )
 
 // gatedServer is a server behind a gate. It reads each connection to its end, and then sends the same bytes back.

@@ -25,7 +25,7 @@ import (
 	"senkei/harness/cluster/internal/errmark"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/userimage"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file provides the images that nodes run. Senkei makes an image from a recipe, either by packing files

@@ -19,7 +19,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/logline"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // A node is a cluster node that runs in Docker. Each of its programs has its own container. One more

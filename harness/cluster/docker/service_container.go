@@ -13,7 +13,7 @@ import (
 	"github.com/docker/docker/api/types/network"
 
 	"senkei/history"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file translates the settings of a compose service into those of two containers. The net container (see

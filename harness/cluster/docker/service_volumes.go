@@ -19,7 +19,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file creates and mounts the volumes of compose services. Every volume belongs to one run and is

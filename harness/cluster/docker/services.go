@@ -17,7 +17,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 // This file starts the services of a compose file, in the order that their depends_on settings require. A helper is a

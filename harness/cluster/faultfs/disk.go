@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster/owner"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // Subdirectories of a disk's directory. The files are stored in liveDir, and the program sees them through the FUSE

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // This file models the order of a file system's journal. POSIX promises none, but ext4 and XFS have two rules in common:

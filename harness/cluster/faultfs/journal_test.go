@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 func TestACutIsUnorderedOnlyIfAJournalPreventsAllItsHarm(t *testing.T) {

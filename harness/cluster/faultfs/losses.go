@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // This file works out what a power cut took. It compares the disk before and after, so changes that cancel each other,

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/dev/testlevel"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // This file decides what a power cut leaves of one file.

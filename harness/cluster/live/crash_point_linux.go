@@ -14,7 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/faultfs"
 	"senkei/history"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 const (

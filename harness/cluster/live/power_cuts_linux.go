@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // maxPowerCuts is the number of power cuts that a cluster remembers. Beyond it, the oldest are dropped.

@@ -15,8 +15,8 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
-	"senkei/internal/base/loopback"
-	"senkei/internal/base/nodedata"
+	"senkei/internal/check/nodedata"
+	"senkei/internal/harness/loopback"
 )
 
 // Cluster is a running cluster of child processes; Runtime.Start creates it. The embedded Shell runs the

@@ -14,7 +14,7 @@ import (
 
 	"senkei/harness/simulation"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/seedloop"
+	"senkei/internal/harness/seedloop"
 	"senkei/workloads"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/internal/assertions"
 	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
+	"senkei/internal/harness/assertions"
 )
 
 // This file defines the process of a client program or a workload program, and implements it on this machine. A

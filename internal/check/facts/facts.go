@@ -13,8 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/base/diskloss"
 	"senkei/internal/base/exchange"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/violation"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/base/diskloss"
 	"senkei/internal/base/exchange"
+	"senkei/internal/check/diskloss"
 )
 
 func opAt(second int, f history.Func) history.Op {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // onlyPOSIX is short, so that even a crowded verdict has room for it.

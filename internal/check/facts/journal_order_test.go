@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 func TestABrokenOrderIsBlamedOnlyIfTheFailureNeedsIt(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/internal/base/diskloss"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/violation"
 )
 

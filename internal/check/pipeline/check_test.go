@@ -29,8 +29,8 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/history/txn"
-	"senkei/internal/base/junit"
 	"senkei/internal/base/output"
+	"senkei/internal/check/junit"
 )
 
 func event(process int, kind, f, key, value string) string {

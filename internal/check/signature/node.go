@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"senkei/history"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 )
 
 // This file derives signatures from the failures of nodes.

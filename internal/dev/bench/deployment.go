@@ -13,7 +13,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/loopback"
+	"senkei/internal/harness/loopback"
 )
 
 const (

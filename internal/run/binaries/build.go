@@ -6,7 +6,7 @@ import (
 
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/gocmd"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/node/bugs"
 )
 

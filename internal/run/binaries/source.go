@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/node/bugs"
 )
 

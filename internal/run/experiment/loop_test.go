@@ -11,8 +11,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 )

@@ -8,8 +8,8 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
 	"senkei/internal/virtual/trace"
 )
 

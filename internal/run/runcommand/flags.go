@@ -13,10 +13,10 @@ import (
 	"senkei/harness/catalogue"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/node/bugs"
 )

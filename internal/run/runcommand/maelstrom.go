@@ -9,10 +9,10 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
-	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/cleanup"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

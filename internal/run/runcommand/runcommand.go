@@ -14,7 +14,6 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/base/usage"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/cleanup"
@@ -22,6 +21,7 @@ import (
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/workloads"
 )
 

@@ -14,10 +14,10 @@ import (
 	"senkei/harness"
 	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
-	"senkei/internal/batch/tally"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
+	"senkei/internal/run/usage"
 )
 
 // Checked is the result of a run or of a history file. It is the output of --json, so its JSON names must not change

@@ -6,11 +6,11 @@ import (
 	"path"
 
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
-	"senkei/internal/compose/composefile"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/composefile"
+	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // This file lets the services of a Docker Compose file serve as the nodes of a run. The store's description still

@@ -8,8 +8,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/systems/declared"
 	"senkei/history"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // findSystem returns the store that o.Given or o.System stands for.

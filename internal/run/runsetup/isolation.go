@@ -9,8 +9,8 @@ import (
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/workloads"
 )
 

@@ -11,11 +11,11 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/launch"
 )
 

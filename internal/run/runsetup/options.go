@@ -22,8 +22,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/systems/node"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

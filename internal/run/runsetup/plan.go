@@ -21,11 +21,11 @@ import (
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strconv"
 
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 // SeedVariable names the environment variable that sets the seed of runs that are not given one.

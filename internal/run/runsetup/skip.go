@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"senkei/harness/spelling"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
 

@@ -9,8 +9,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/run/userfaults"
 	"senkei/internal/virtual/simcontainer"
 )

@@ -16,9 +16,9 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/attached"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 )
 
 // Auto is the default value of --runtime. It selects Docker if the daemon answers and can run the store's binaries, and

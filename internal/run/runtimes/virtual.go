@@ -9,8 +9,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 	"senkei/internal/virtual/simcontainer"
 )

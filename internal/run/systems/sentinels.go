@@ -4,8 +4,8 @@ import (
 	_ "embed"
 
 	"senkei/harness/systems/declared"
-	"senkei/internal/base/usage"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
+	"senkei/internal/run/usage"
 )
 
 //go:embed redis-sentinels-apart.yaml

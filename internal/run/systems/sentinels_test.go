@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
 )
 
 func TestAServerIsReadyWithoutItsSentinelApart(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/history"
 	"senkei/internal/base/child"
-	"senkei/internal/base/usage"
-	"senkei/internal/compose/services"
+	"senkei/internal/harness/compose/services"
+	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

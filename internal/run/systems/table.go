@@ -14,7 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
 	"senkei/harness/systems/node"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 // Reference is the value of --system that selects Senkei's own Raft-based store, known as the reference node.

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"senkei/internal/base/gocmd"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 // Find returns the path of dlv, which is in PATH or where "go install" puts it. It returns a usage error if there is

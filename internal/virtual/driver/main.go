@@ -16,9 +16,9 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/base/nodedata"
-	"senkei/internal/base/usage"
+	"senkei/internal/check/nodedata"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 	"senkei/nemesis"
 )

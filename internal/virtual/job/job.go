@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/internal/base/nodedata"
+	"senkei/internal/check/nodedata"
 	"senkei/internal/run/trial"
 	"senkei/internal/virtual/trace"
 	"senkei/nemesis"

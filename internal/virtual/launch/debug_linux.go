@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"senkei/internal/base/usage"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 )
 

@@ -15,7 +15,7 @@ import (
 	"senkei/harness/spelling"
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/abi"
 	"senkei/nemesis"
 )

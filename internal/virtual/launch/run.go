@@ -18,11 +18,11 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/child"
-	"senkei/internal/base/nodedata"
 	"senkei/internal/base/redact"
-	"senkei/internal/base/usage"
+	"senkei/internal/check/nodedata"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 	"senkei/internal/virtual/trace"
 )

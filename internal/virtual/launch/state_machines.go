@@ -8,8 +8,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/simulation"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 )
 

@@ -7,9 +7,9 @@ import (
 	"io"
 
 	"senkei/harness"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/trial"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/job"
 )
 

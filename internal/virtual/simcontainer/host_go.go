@@ -15,7 +15,7 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/gocmd"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/overlay"
 )
 

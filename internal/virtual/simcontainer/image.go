@@ -18,8 +18,8 @@ import (
 	"github.com/docker/docker/api/types/build"
 
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/delve"
 )
 

@@ -22,8 +22,8 @@ import (
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/testscope"
-	"senkei/internal/base/usage"
 	"senkei/internal/run/binaries"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/launch"
 	"senkei/internal/virtual/overlay"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"senkei/internal/base/checkout"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 )
 
 // This file decides which of the host's files the container sees. Each keeps its path, so that whatever the command

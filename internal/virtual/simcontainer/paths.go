@@ -11,7 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/checkout"
-	"senkei/internal/base/usage"
+	"senkei/internal/run/usage"
 	"senkei/internal/virtual/launch"
 )
 

@@ -20,11 +20,24 @@ type exposure struct {
 	isIndirect bool
 }
 
+// movedPackages turns the released paths of exposed internal packages into today's. Users cannot import either path, so
+// a move exposes nothing new.
+var movedPackages = strings.NewReplacer(
+	"senkei/harness/internal/", "senkei/internal/harness/",
+	"senkei/internal/base/diskloss.", "senkei/internal/check/diskloss.",
+	"senkei/internal/base/junit.", "senkei/internal/check/junit.",
+	"senkei/internal/base/nodedata.", "senkei/internal/check/nodedata.",
+	"senkei/internal/batch/tally.", "senkei/internal/check/tally.",
+)
+
 // newExposures returns a sorted message for each exposure in current that no release has.
 func newExposures(releases []*types.Package, current *types.Package) []string {
 	var released []exposure
 	for _, release := range releases {
-		released = append(released, exposures(release)...)
+		for _, e := range exposures(release) {
+			e.internalType = movedPackages.Replace(e.internalType)
+			released = append(released, e)
+		}
 	}
 
 	isReleased := func(e exposure) bool {

@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/batch/tally"
+	"senkei/internal/check/tally"
 	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/launch"
 	"senkei/nemesis"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/internal/base/diskloss"
+	"senkei/internal/check/diskloss"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/trace"

@@ -1,0 +1,36 @@
+package scaffold
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/golden"
+	"senkei/harness/systems/declared"
+	"senkei/internal/harness/compose/services"
+)
+
+func TestEveryFirstDescriptionIsValid(t *testing.T) {
+	project := func(image string) *services.Project {
+		return &services.Project{Services: []*services.Service{
+			{Name: "db1", Image: image, Ports: []int{4001}},
+			{Name: "db2", Image: image},
+		}}
+	}
+	for name, p := range map[string]*services.Project{
+		"processes": nil,
+		"compose":   project("mine"),
+		"known":     project("example.org:5000/coreos/etcd:v3.6"),
+		"no-nodes":  {Services: []*services.Service{{Name: "app"}}},
+	} {
+		var text bytes.Buffer
+		require.NoError(t, Write(&text, Input{
+			File: "system.yaml", Name: "my store: #1", Compose: "a #b/compose.yaml", Project: p,
+			Known: declared.KnownNames(),
+		}))
+		_, err := declared.Read(text.Bytes(), name, ".")
+		require.NoError(t, err, text.String())
+		golden.Equal(t, name, text.String())
+	}
+}

@@ -1,0 +1,61 @@
+package nodelog
+
+import (
+	"errors"
+	"io/fs"
+	"regexp"
+
+	"senkei/history"
+	"senkei/internal/harness/rundir"
+)
+
+// fatal matches the log lines that a program writes when it aborts after a failed internal check. It covers
+// Go, C's assert, Rust's main thread, Redis and PostgreSQL. FindFatal leaves out the lines that
+// blame the machine; see [Shortage].
+//
+// It also matches two exit messages of Senkei's own node:
+//
+//   - The node's Raft log is inconsistent.
+//   - The node has lost entries that it had acknowledged.
+//
+// The exit message about a replaced disk is left out on purpose. An operator may have swapped the disk, so
+// that message is no evidence of a bug.
+var fatal = regexp.MustCompile(`^panic: |^fatal error: |Assertion .+ failed|^thread 'main' .*panicked at |REDIS BUG REPORT START|\bPANIC:  |^TRAP: |^senkei-node: (the disk of this server is not what it was, says server .*: it had acknowledged entry |load: storage in .*: log entry )`)
+
+// fatalHints holds a part of each alternative of fatal. They rule out most lines a hundred times faster than it does.
+var fatalHints = Phrases{"panic", "fatal error: ", "Assertion ", "REDIS BUG", "PANIC: ", "TRAP: ", "senkei-node: "}
+
+// FindFatal returns a description of the first line in a node's log that reports a crash, or "" if there is
+// none. It ignores lines that match a pattern in allowed.
+//
+// The search starts at the byte offset "from", which must be the start of a line. The line number in the
+// description counts from there.
+//
+// The second result is the offset for resuming the search. It points to the start of the last line searched,
+// because the node may not have finished writing that line.
+func FindFatal(
+	dir rundir.Dir, n history.NodeID, from int64, allowed ...*regexp.Regexp,
+) (description string, last int64, err error) {
+	return findLine(dir, n, from, func(line string) bool {
+		return IsFatal(line) && !Patterns(allowed).match(line)
+	})
+}
+
+// findLine is like [FindFatal], for the first line that is wanted. A missing log has no lines.
+func findLine(
+	dir rundir.Dir, n history.NodeID, from int64, wanted func(line string) bool,
+) (description string, last int64, err error) {
+	last, number := from, 0
+	err = eachLineAt(dir, n, from, func(text string, offset int64) bool {
+		number++
+		last = offset
+		if wanted(text) {
+			description = describeLine(dir, n, text, number)
+		}
+		return description == ""
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return description, last, err
+}
