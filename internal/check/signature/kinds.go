@@ -9,7 +9,7 @@ import (
 
 // This file gives each kind of violation the words of its signature. Users keep these words in their files, so they
 // never change, even if the summary from which they were once taken does. To add a check, give its Invalid verdicts a
-// [checker.Kind], add a row here, and update testdata/signatures.golden in the module's root.
+// [checker.Kind], add a row here, and update internal/dev/rules/testdata/signatures.golden.
 
 // words holds the parts of a signature that follow from the kind of a verdict.
 type words struct {

@@ -1,4 +1,4 @@
-package senkei
+package rules
 
 import (
 	"go/ast"

@@ -1,6 +1,6 @@
 //go:build unix
 
-package senkei
+package rules
 
 import (
 	"os"

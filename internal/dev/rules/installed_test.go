@@ -1,4 +1,4 @@
-package senkei
+package rules
 
 import (
 	"go/ast"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei"
 )
 
 // checkoutFile matches a path that exists only in a checkout.
@@ -27,10 +29,10 @@ func shownTexts(t *testing.T) map[string][]string {
 		}
 	}
 	for _, pattern := range []string{"internal/extras/scaffold/*.tmpl", "harness/systems/declared/known/*.yaml"} {
-		paths, _ := fs.Glob(Source, pattern)
+		paths, _ := fs.Glob(senkei.Source, pattern)
 		require.NotEmpty(t, paths, pattern)
 		for _, path := range paths {
-			text, err := Source.ReadFile(path)
+			text, err := senkei.Source.ReadFile(path)
 			require.NoError(t, err)
 			texts[path] = []string{string(text)}
 		}

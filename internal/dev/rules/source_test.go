@@ -1,4 +1,4 @@
-package senkei
+package rules
 
 import (
 	"io/fs"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei"
 )
 
 func TestSourceHasEveryFileOfTheProgramsThatSenkeiBuilds(t *testing.T) {
@@ -18,7 +20,7 @@ func TestSourceHasEveryFileOfTheProgramsThatSenkeiBuilds(t *testing.T) {
 	files := strings.Fields(string(out))
 	require.Contains(t, files, "senkei/cmd/senkei/main.go")
 	for _, file := range files {
-		_, err := fs.Stat(Source, strings.TrimPrefix(file, "senkei/"))
-		require.NoError(t, err, "add it to the patterns in source.go")
+		_, err := fs.Stat(senkei.Source, strings.TrimPrefix(file, "senkei/"))
+		require.NoError(t, err, "add it to the patterns in senkei.go")
 	}
 }
