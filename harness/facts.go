@@ -22,7 +22,7 @@ import (
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/promise"
 	"senkei/internal/harness/recovery"
-	"senkei/internal/harness/requestlog"
+	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 
@@ -157,7 +157,7 @@ func (j *runJudge) discardEvidence(status checker.Status) {
 	}
 	nodedata.Discard(string(j.dir))
 	if _, err := os.Stat(files.TimelineLog()); err != nil && status == checker.Valid {
-		requestlog.Remove(files.Requests())
+		rundir.RemoveRequestLog(files.Requests())
 		_ = os.Remove(files.LogTimes()) // a leftover is harmless
 	}
 }
@@ -173,7 +173,7 @@ func (j *runJudge) addExchanges(f *Facts, h *judge.History) {
 		}
 		ops = append(ops, f.Operations[i].Op)
 	}
-	found := requestlog.Find(j.dir.files().Requests(), ops)
+	found := rundir.FindRequests(j.dir.files().Requests(), ops)
 	for i, op := range ops {
 		f.Operations[i].Exchanges = found[op.ID]
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/diskspace"
+	"senkei/internal/base/output"
 	"senkei/internal/harness/nodelog"
 	"senkei/nemesis"
 )
@@ -24,7 +24,7 @@ func (t Test) hostsNodes() bool { return t.mustRecover() && t.Runtime != endpoin
 
 // checkFreeSpace sets Test.FullDisk if the temporary directory, which holds the nodes' data, is full.
 func (r *run) checkFreeSpace() {
-	if r.test.hostsNodes() && diskspace.IsFull(os.TempDir()) {
+	if r.test.hostsNodes() && output.IsDiskFull(os.TempDir()) {
 		r.test.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
 	}
 	if r.test.FullDisk == "" && r.progress.violations > 0 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/internal/base/profilename"
+	"senkei/internal/base/cmdline"
 )
 
 // Mix is a named recipe for generating schedules. It says which kinds of fault occur, how often they occur,
@@ -71,7 +71,7 @@ func FindMix(name string) (Mix, error) { return Table(nil).FindMix(name) }
 // attack: a scene that [Table.FindScene] knows, or a kind that comes from a [Definition].
 func (t Table) FindMix(name string) (Mix, error) {
 	for _, m := range Mixes() {
-		if profilename.Equal(m.Name, name) {
+		if cmdline.IsSameProfile(m.Name, name) {
 			return m, nil
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"senkei/internal/base/cmdline"
 	"senkei/internal/extras/replay/recording"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 )
 
@@ -29,7 +29,7 @@ func TestFailedRunIsRecordedUnderEitherFlagName(t *testing.T) {
 	for _, flag := range []string{"--results", "--store"} {
 		dir := t.TempDir()
 		senkei("run", "--bogus=1", flag, dir)
-		require.FileExists(t, dir+"/latest"+runresult.FailureSuffix)
+		require.FileExists(t, dir+"/latest"+runcommand.FailureSuffix)
 	}
 }
 

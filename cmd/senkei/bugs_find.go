@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness/catalogue"
 	"senkei/harness/simulation"
-	"senkei/internal/extras/cataloguerunner"
+	"senkei/internal/extras/campaignrunner"
 	"senkei/internal/extras/sweep"
 	"senkei/internal/run/usage"
 	"senkei/node/bugs"
@@ -41,7 +41,7 @@ func bugsFindCommand() *cobra.Command {
 seeds of the default mix of profiles and workloads look for it. The exit code is 1 if a directed plan
 is not found by the check that the catalogue names.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			all, err := cataloguerunner.Select(args)
+			all, err := campaignrunner.SelectBugs(args)
 			if err != nil {
 				return err
 			}
@@ -82,8 +82,8 @@ is not found by the check that the catalogue names.`,
 }
 
 // search returns the search that the flags describe.
-func (f *findFlags) search(seeds sweep.Range) cataloguerunner.Search {
-	s := cataloguerunner.Search{
+func (f *findFlags) search(seeds sweep.Range) campaignrunner.BugSearch {
+	s := campaignrunner.BugSearch{
 		First: seeds.First, Last: seeds.Last, DirectedOnly: f.directed, Enough: f.enough, Corpus: f.corpus,
 	}
 	if f.plans != "" {
@@ -95,13 +95,13 @@ func (f *findFlags) search(seeds sweep.Range) cataloguerunner.Search {
 // run starts a worker process for each bug, prints a line as each worker finishes, and then the summary.
 func (f *findFlags) run(cmd *cobra.Command, all []bugs.Bug) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	outputs := cataloguerunner.Outputs{Report: f.write, Plans: f.plans}
+	outputs := campaignrunner.CatalogueOutputs{Report: f.write, Plans: f.plans}
 	if err := outputs.Prepare(); err != nil {
 		return err
 	}
 
 	pace := pace{began: time.Now()}
-	results, err := cataloguerunner.Run(ctx, all, cataloguerunner.Options{
+	results, err := campaignrunner.RunCatalogue(ctx, all, campaignrunner.CatalogueOptions{
 		Args: commandLine(cmd), Jobs: f.jobs, ResultsFile: f.results,
 		OnResult: func(finished int, bug bugs.Bug, r catalogue.Result) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "%d of %d%s: %s\n", finished, len(all), pace.advance(len(all)-finished), r.Line(bug))
@@ -109,7 +109,7 @@ func (f *findFlags) run(cmd *cobra.Command, all []bugs.Bug) error {
 	})
 	if ctx.Err() != nil {
 		fmt.Fprintf(out, "Interrupted after %d of %d bugs. With --results FILE, the same command continues from there.\n",
-			cataloguerunner.Finished(results), len(all))
+			campaignrunner.FinishedBugs(results), len(all))
 		return exitStatus(exitUnknown)
 	}
 	if err != nil {

@@ -21,7 +21,6 @@ import (
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/run/runresult"
 	"senkei/internal/run/usage"
 )
 
@@ -250,7 +249,7 @@ func (f checkFlags) checkFile(cmd *cobra.Command, path string) (checkResult, err
 	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.time)
 	defer cancel()
 	ctx, shown := showCheckProgress(ctx, cmd.ErrOrStderr())
-	c, err := runresult.CheckFile(ctx, path, req, reportCommand(cmd, path))
+	c, err := runcommand.CheckFile(ctx, path, req, reportCommand(cmd, path))
 	shown.close()
 
 	f.printNotes(c.FileNotes)

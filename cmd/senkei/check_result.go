@@ -12,11 +12,11 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/junit"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 )
 
 // checkResult adds the methods that print a result.
-type checkResult runresult.Checked
+type checkResult runcommand.Checked
 
 // headline returns the words that a printed result begins with.
 func (c checkResult) headline() string {
@@ -124,6 +124,6 @@ func (c checkResult) print(cmd *cobra.Command, asJSON bool) error {
 		c.text().print(out, isVerbose(cmd))
 		return cmp.Or(c.WriteErr, exitWith(c.ExitCode))
 	}
-	err := runresult.Checked(c).WriteJSON(asCode(out))
+	err := runcommand.Checked(c).WriteJSON(asCode(out))
 	return cmp.Or(err, c.WriteErr, exitWith(c.ExitCode))
 }

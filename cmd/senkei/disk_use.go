@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/internal/base/diskspace"
+	"senkei/internal/base/output"
 )
 
 // estimateDiskUse returns the bytes that the record of the test t will need.
 func estimateDiskUse(t harness.Test) float64 {
-	return diskspace.Recording{Time: time.Duration(t.Time), Rate: t.Rate, Nodes: len(t.Nodes), Compressed: t.Compress}.Bytes()
+	return output.Recording{Time: time.Duration(t.Time), Rate: t.Rate, Nodes: len(t.Nodes), Compressed: t.Compress}.Bytes()
 }
 
 // describeDiskUse returns a line that says how much disk space the test t will need, and how much is
@@ -18,7 +18,7 @@ func estimateDiskUse(t harness.Test) float64 {
 func describeDiskUse(t harness.Test, free uint64) string {
 	as := ""
 	if t.Rate == 0 {
-		as = fmt.Sprintf(" at %d operations a second", diskspace.UnboundedRate)
+		as = fmt.Sprintf(" at %d operations a second", output.UnboundedRate)
 	}
 	needed := estimateDiskUse(t)
 	text := fmt.Sprintf("Disk: the history may need %s%s; %s are free",

@@ -8,7 +8,7 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/base/diskspace"
+	"senkei/internal/base/output"
 )
 
 func TestDiskUseEstimate(t *testing.T) {
@@ -22,5 +22,5 @@ func TestDiskUseEstimate(t *testing.T) {
 	night.Rate = 0
 	require.Equal(t,
 		"Disk: the history may need 5.2 GB at 5000 operations a second; 800 MB are free, so the run may end early", describeDiskUse(night, 8e8))
-	require.NotZero(t, diskspace.Free(t.TempDir()))
+	require.NotZero(t, output.FreeSpace(t.TempDir()))
 }

@@ -12,7 +12,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 	"senkei/nemesis"
 )
 
@@ -51,7 +51,7 @@ func TestADryRunRefusesAScheduleAsARunDoes(t *testing.T) {
 	code, _, stderr := senkei(append(args, "--dry-run")...)
 	require.Equal(t, wantCode, code)
 	require.Equal(t, want, stderr)
-	require.NoFileExists(t, "store/latest"+runresult.FailureSuffix)
+	require.NoFileExists(t, "store/latest"+runcommand.FailureSuffix)
 }
 
 func TestADryRunNeedsNoDocker(t *testing.T) {

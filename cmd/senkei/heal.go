@@ -11,11 +11,11 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/run/cleanup"
+	"senkei/internal/run/runcommand"
 )
 
 // healCommand returns "senkei heal", which removes the containers, processes and mounts that earlier runs left behind.
-// Package cleanup does the work.
+// Package runcommand does the work.
 func healCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "heal [RUN...]",
@@ -29,12 +29,12 @@ RUN is a run's folder, or the name that its containers and temporary folders hav
 		Args: usageArgs(cobra.ArbitraryArgs),
 		RunE: func(cmd *cobra.Command, runs []string) error {
 			out := cmd.OutOrStdout()
-			judge, err := cleanup.JudgeOf(runs)
+			judge, err := runcommand.HealScope(runs)
 			if err != nil {
 				return err
 			}
 
-			removed, err := cleanup.Heal(cmd.Context(), out, judge)
+			removed, err := runcommand.Heal(cmd.Context(), out, judge)
 			fmt.Fprintf(out, "%s removed\n", textfmt.Count(removed, "thing"))
 			printSparedRuns(out, judge.Spared())
 			if err == nil && len(runs) > 0 && removed+len(judge.Spared()) == 0 {

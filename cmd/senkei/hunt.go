@@ -10,10 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/resultsdir"
 	"senkei/internal/extras/hunt"
-	"senkei/internal/run/cleanup"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
@@ -52,7 +51,7 @@ func huntCommand() *cobra.Command {
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each symptom")
 	runcommand.AddSkipFlag(flags, &f.Options)
 	runcommand.AddDiskFlag(flags, &f.Disk)
-	flags.StringVar(&f.store, "results", resultsdir.Default(), resultsUsage)
+	flags.StringVar(&f.store, "results", checkout.ResultsDir(), resultsUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	f.limits.flags(cmd)
 	return cmd
@@ -102,7 +101,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	printServices(out, h.System)
 	if h.IsSimulated() {
 		printBuilding(out, h.System)
-	} else if err := cleanup.RemoveCrashed(ctx, out); err != nil {
+	} else if err := runcommand.RemoveCrashed(ctx, out); err != nil {
 		return err
 	}
 

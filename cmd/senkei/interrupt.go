@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"senkei/internal/base/output"
-	"senkei/internal/run/cleanup"
+	"senkei/internal/run/runcommand"
 )
 
 // This file handles Ctrl-C, SIGTERM, a closed terminal (SIGHUP) and a closed output pipe for all commands. Each of
@@ -129,11 +129,11 @@ func exitIfStuck(args []string, first os.Signal) {
 	isRun := len(args) > 1 && args[1] == "run"
 	switch {
 	case first == syscall.SIGPIPE:
-		if !isRun && !cleanup.IsPending() {
+		if !isRun && !runcommand.HasLeftovers() {
 			output.Abandon()
 			os.Exit(exitOutputClosed)
 		}
-	case isRun || cleanup.IsPending():
+	case isRun || runcommand.HasLeftovers():
 		fmt.Fprintln(os.Stderr,
 			"\nsenkei: stopping. Another Ctrl-C stops at once; then remove what is left with `senkei heal`")
 	default:
@@ -144,7 +144,7 @@ func exitIfStuck(args []string, first os.Signal) {
 		return
 	}
 	for idleSince := time.Now(); time.Since(idleSince) < exitGrace; time.Sleep(cleanupPollInterval) {
-		if cleanup.IsPending() {
+		if runcommand.HasLeftovers() {
 			idleSince = time.Now()
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/resultsdir"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/network"
@@ -88,7 +88,7 @@ func (f *maelstromFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.schedule, "schedule", "",
 		"a YAML `FILE` that says which fault happens when, instead of --nemesis")
 	flags.Uint64Var(&f.seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
-	flags.StringVar(&f.store, "results", resultsdir.Default(), resultsUsage)
+	flags.StringVar(&f.store, "results", checkout.ResultsDir(), resultsUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	f.limits.flags(cmd)
 }

@@ -25,12 +25,12 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/base/userimage"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
 )
 
@@ -128,7 +128,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):
 		printError("")
 		return exitUnknown
-	case errors.As(err, &damaged), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, userimage.ErrUnavailable):
+	case errors.As(err, &damaged), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, dockerapi.ErrImageUnavailable):
 		printError("")
 		return exitUsage
 	case errors.Is(err, harness.ErrDiskFull), errors.Is(err, syscall.ENOSPC):
@@ -192,5 +192,5 @@ func recordFailedRun(cmd *cobra.Command, args []string, failure error) {
 	if isDry, _ := cmd.Flags().GetBool("dry-run"); isDry {
 		return
 	}
-	runresult.RecordFailure(store, escapedErrorText(args, failure))
+	runcommand.RecordFailure(store, escapedErrorText(args, failure))
 }

@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/matrix"
-	"senkei/internal/base/resultsdir"
+	"senkei/internal/base/checkout"
 	"senkei/internal/extras/campaignrunner"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -55,7 +55,7 @@ The exit code is 255 if Senkei failed in a run, or 253 if the disk was full; els
 	flags.StringArrayVar(&f.matrix.Arguments, "argument", nil,
 		"a `FLAG` of every run, such as --argument=--clients=20; may be given several times")
 	flags.IntVar(&f.jobs, "jobs", 1, "how many runs at a time; they share this machine, so do not overload it")
-	flags.StringVar(&f.store, "results", resultsdir.Default()+"/matrix", "the `FOLDER` in which matrices and their runs are kept")
+	flags.StringVar(&f.store, "results", checkout.ResultsDir()+"/matrix", "the `FOLDER` in which matrices and their runs are kept")
 	flags.StringVar(&f.page, "report", "",
 		"also write the summary as a Markdown page to this `FILE`, with the reasons")
 	flags.Bool("json", false, groupsJSONUsage)

@@ -12,7 +12,6 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/base/faultstage"
 	"senkei/internal/base/textfmt"
 )
 
@@ -87,10 +86,10 @@ func (p *runProgress) printViolation(v harness.Violation) {
 func (p *runProgress) text(s harness.Snapshot) string {
 	faults := slices.Clone(s.Faults)
 	for _, fault := range s.Injecting {
-		faults = append(faults, faultstage.Injecting.Describe(fault))
+		faults = append(faults, textfmt.FaultInjecting.Describe(fault))
 	}
 	for _, fault := range s.Healing {
-		faults = append(faults, faultstage.Healing.Describe(fault))
+		faults = append(faults, textfmt.FaultHealing.Describe(fault))
 	}
 	parts := []string{
 		fmt.Sprintf("%10s", p.describeTime(s.Elapsed)), s.Phase,

@@ -8,7 +8,7 @@ import (
 
 	"senkei/internal/extras/replay"
 	"senkei/internal/extras/replay/recording"
-	"senkei/internal/virtual/delve"
+	"senkei/internal/virtual/launch"
 )
 
 // stopTolerance is how far from --at a stop may be without an explanation.
@@ -16,7 +16,7 @@ const stopTolerance = 10 * time.Millisecond
 
 // replayInDebugger implements "senkei replay --debug". It gives no verdict.
 func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Recording) error {
-	path, err := delve.Find(cmd.Context())
+	path, err := launch.FindDelve(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (f *replayFlags) replayInDebugger(cmd *cobra.Command, run *recording.Record
 		if err != nil {
 			return err
 		}
-		session := delve.Session{
+		session := launch.DelveSession{
 			Path: path, Sources: sources,
 			Stdin: cmd.InOrStdin(), Stdout: withoutEscaping(f.out), Stderr: withoutEscaping(cmd.ErrOrStderr()),
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/virtual/delve"
+	"senkei/internal/virtual/launch"
 )
 
 // recordLostWrite goes to a new checkout of the Go store, and records a run that fails on every seed. n1 is down from
@@ -51,7 +51,7 @@ func TestSeedsConfirmOnlyARealFix(t *testing.T) {
 
 func TestDelveLeavesARunUnchanged(t *testing.T) {
 	s := recordLostWrite(t)
-	if _, err := delve.Find(t.Context()); err != nil {
+	if _, err := launch.FindDelve(t.Context()); err != nil {
 		t.Skip(err)
 	}
 	t.Setenv("TERM", "dumb") // no colours

@@ -18,7 +18,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 )
 
 // This file turns a harness.Result into the paragraphs of a verdictText.
@@ -77,7 +77,7 @@ func (c checkResult) operationsText() *verdictText {
 	}
 	namesFault := v.addExplanation(r.Checks)
 	v.addFacts(r.Facts)
-	if remedy := runresult.RunRemedy(r); remedy != "" && c.Input == nil && r.Report != "" {
+	if remedy := runcommand.RunRemedy(r); remedy != "" && c.Input == nil && r.Report != "" {
 		v.add(rankEssential, "  %s", remedy)
 	}
 	if showsConsistency(r) {
@@ -180,9 +180,9 @@ func (v *verdictText) addExplanation(checks checker.Verdict) (namesFault bool) {
 
 // addFacts adds what a failed run recorded. f may be nil.
 func (v *verdictText) addFacts(f *harness.Facts) {
-	for _, fact := range runresult.FactsOf(f) {
+	for _, fact := range runcommand.FactsOf(f) {
 		importance := rankVerbose
-		if fact.Weight == runresult.Brief {
+		if fact.Weight == runcommand.Brief {
 			importance = rankFact
 		}
 		v.add(importance, "  %s", fact.Text)
@@ -206,8 +206,8 @@ func (v *verdictText) addAvailability(r harness.Result) {
 		return
 	}
 
-	for _, s := range runresult.AvailabilityOf(r) {
-		if s.Weight == runresult.Warning {
+	for _, s := range runcommand.AvailabilityOf(r) {
+		if s.Weight == runcommand.Warning {
 			v.warn("%s", s.Text)
 		} else {
 			v.add(rankVerbose, "%s", s.Text)
@@ -256,8 +256,8 @@ func (v *verdictText) addNotes(r harness.Result) {
 	if more := len(missed) - skippedStepsMax; more > 0 {
 		v.warn("It skipped %s of the schedule; test.json lists them all.", textfmt.Count(more, "more step"))
 	}
-	for _, note := range runresult.NotesOf(r) {
-		if note.Weight == runresult.Warning {
+	for _, note := range runcommand.NotesOf(r) {
+		if note.Weight == runcommand.Warning {
 			v.warn("%s", note.Text)
 		} else {
 			v.add(rankVerbose, "%s", textfmt.Sentence(note.Text))

@@ -11,10 +11,10 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/diskspace"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/tally"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
 )
 
@@ -32,7 +32,7 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 		fmt.Fprintln(out, t.Judged)
 	}
 	fmt.Fprintf(out, "Recording to %s\n", dir)
-	free := diskspace.Free(string(dir))
+	free := output.FreeSpace(string(dir))
 	isLive := t.Runtime != harness.Simulated && t.Runtime != harness.Virtual
 	if isLive && (verbose || estimateDiskUse(t) > float64(free)) {
 		fmt.Fprintln(out, describeDiskUse(t, free))
@@ -90,7 +90,7 @@ func (p runPrinter) Finished(int64) { p.meter.finish() }
 
 // reportResult prints the verdict on the run in dir, records its test case, and returns the exit code as an error.
 func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkResult, dir harness.Dir) (err error) {
-	all, outcome := (*runresult.Checked)(&result).SetAsideKnown(knownFailures(cmd), f.Seed, dir)
+	all, outcome := (*runcommand.Checked)(&result).SetAsideKnown(knownFailures(cmd), f.Seed, dir)
 	v := result.text()
 	test := result.junitCase(system, f.junitName())
 	if all.Known.CoversFirst(result.Failures) {
@@ -134,7 +134,7 @@ func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
 	if cmd.Flags().Changed("runtime") {
 		command = command.Flag("runtime", t.Runtime)
 	}
-	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(runresult.Untried(t)))
+	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(runcommand.Untried(t)))
 	more := command.String()
 	if t.System == systems.Reference && t.Bug == "" {
 		more += "  # or: make sim"

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness/serve"
-	"senkei/internal/base/resultsdir"
+	"senkei/internal/base/checkout"
 	"senkei/internal/run/usage"
 )
 
@@ -32,7 +32,7 @@ is running, and two runs side by side. The pages change nothing, and only this m
 			return serveOnLoopback(cmd, listen, "", s.Handler())
 		},
 	}
-	cmd.Flags().StringVar(&store, "results", resultsdir.Default(), "the `FOLDER` with the runs")
+	cmd.Flags().StringVar(&store, "results", checkout.ResultsDir(), "the `FOLDER` with the runs")
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8080",
 		"`ADDRESS` of this machine to serve on; port 0 picks a free port")
 	return cmd

@@ -16,7 +16,7 @@ import (
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
-	"senkei/internal/base/resultsdir"
+	"senkei/internal/base/checkout"
 	"senkei/internal/check/signature"
 	"senkei/internal/extras/sweep"
 	"senkei/internal/run/runsetup"
@@ -183,7 +183,7 @@ func (f *simFlags) addCommonFlags(cmd *cobra.Command) {
 		"judge only by what clients see, as with real nodes, and not by the invariants")
 	flags.Var(rulesFlag{&f.rules}, "rules",
 		"check only these `CLASSES` of rules: any of safety, liveness and design, joined by commas")
-	flags.StringVar(&f.store, "results", resultsdir.Default(), "the `FOLDER` in which failed runs are kept")
+	flags.StringVar(&f.store, "results", checkout.ResultsDir(), "the `FOLDER` in which failed runs are kept")
 	f.limits.flags(cmd)
 	f.userNode.flags(cmd)
 }

@@ -17,7 +17,7 @@ import (
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
-	"senkei/internal/run/trial"
+	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 )
 
@@ -94,7 +94,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, cmdline.RuntimeName(rt.Name), why)
 		printServices(out, sys)
 	}
-	var found trial.Findings
+	var found systems.TrialFindings
 	if rt.Name == harness.Virtual {
 		printBuilding(cmd.ErrOrStderr(), sys)
 		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, isVerbose(cmd), starting)
@@ -133,7 +133,7 @@ func simulatedCheckCommand(name string, set []string) cmdline.Command {
 }
 
 // printFindings sums up the problems of the description with the given name.
-func printFindings(out io.Writer, name string, found trial.Findings) {
+func printFindings(out io.Writer, name string, found systems.TrialFindings) {
 	if len(found.Mistakes) > 0 {
 		fmt.Fprintf(out, "WRONG: %s has %s\n", name, textfmt.Count(len(found.Mistakes), "mistake"))
 		for _, one := range found.Mistakes {

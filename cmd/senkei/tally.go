@@ -10,7 +10,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/tally"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 )
 
 // This file holds the paragraphs that the verdicts on many runs share.
@@ -125,7 +125,7 @@ func (v *verdictText) addExample(e exampleRun) {
 }
 
 func (v *verdictText) addRemedy(r harness.Result) {
-	if remedy := runresult.SearchRemedy(r); remedy != "" {
+	if remedy := runcommand.SearchRemedy(r); remedy != "" {
 		v.add(rankEssential, "  %s", remedy)
 	}
 }

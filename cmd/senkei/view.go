@@ -13,10 +13,10 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/resultsdir"
 	"senkei/internal/check/junit"
-	"senkei/internal/run/runresult"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
 )
 
@@ -31,7 +31,7 @@ directory. Most flags say how to read and judge a file. With --markdown, FILE ma
 the --junit file of a command, such as a whole hunt.`,
 		Args: usageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path := filepath.Join(resultsdir.Default(), "latest")
+			path := filepath.Join(checkout.ResultsDir(), "latest")
 			if len(args) == 1 {
 				path = args[0]
 			}
@@ -41,7 +41,7 @@ the --junit file of a command, such as a whole hunt.`,
 			if junit.IsFile(path) {
 				return printJUnitSummary(cmd, path, markdown)
 			}
-			switch failure := runresult.FailureAfter(path); {
+			switch failure := runcommand.FailureAfter(path); {
 			case failure != "" && markdown:
 				_, err := fmt.Fprint(asCode(cmd.OutOrStdout()), report.MarkdownOfError(failure))
 				return err
@@ -118,6 +118,6 @@ func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (checkResult, h
 		return result, "", err
 	}
 	dir := harness.Dir(path)
-	stored, err := runresult.ReadStored(dir)
+	stored, err := runcommand.ReadStored(dir)
 	return checkResult(stored), dir, err
 }

@@ -15,8 +15,8 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/resultsdir"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/judge"
@@ -54,7 +54,7 @@ print what the run recorded.`,
 	flags := cmd.Flags()
 	flags.DurationVar(&f.within, "budget", 3*time.Minute, "how long to look, once the store is built")
 	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
-	flags.StringVar(&f.store, "results", resultsdir.Default(), "the `FOLDER` for the new run, if the store has changed")
+	flags.StringVar(&f.store, "results", checkout.ResultsDir(), "the `FOLDER` for the new run, if the store has changed")
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	flags.Bool("verbose", false, "also print all observations, with their call trees")
 	f.limits.flags(cmd)

@@ -7,7 +7,6 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/exchange"
-	"senkei/internal/base/markdown"
 	"senkei/internal/base/textfmt"
 	recorded "senkei/internal/check/facts"
 	"senkei/internal/check/violation"
@@ -49,8 +48,8 @@ func (prose) IsCode(i int) bool { return i%2 == 1 }
 func (p prose) markdown() string {
 	whole := strings.Join(p, "`")
 	for i, piece := range p {
-		if !p.IsCode(i) && markdown.Escape(piece) != piece {
-			return markdown.Escape(whole)
+		if !p.IsCode(i) && textfmt.EscapeMarkdown(piece) != piece {
+			return textfmt.EscapeMarkdown(whole)
 		}
 	}
 	return whole
@@ -160,11 +159,11 @@ func (v *factsView) markdown() string {
 		fmt.Fprintf(&out, "* %s\n", s.markdown())
 	}
 	for _, b := range v.Blocks {
-		body := "\n" + markdown.CodeBlock(strings.Join(b.Lines, "\n"))
+		body := "\n" + textfmt.MarkdownCodeBlock(strings.Join(b.Lines, "\n"))
 		if b.Folded {
-			out.WriteString(markdown.Collapsible(b.Title, body))
+			out.WriteString(textfmt.MarkdownCollapsible(b.Title, body))
 		} else {
-			out.WriteString(markdown.Paragraphs(b.Title+":") + body)
+			out.WriteString(textfmt.MarkdownParagraphs(b.Title+":") + body)
 		}
 	}
 	for _, s := range v.Notes {
@@ -172,7 +171,7 @@ func (v *factsView) markdown() string {
 	}
 	var links []string
 	for _, name := range v.Files {
-		links = append(links, fmt.Sprintf("[%s](%s)", markdown.Escape(name), linkTo(name)))
+		links = append(links, fmt.Sprintf("[%s](%s)", textfmt.EscapeMarkdown(name), linkTo(name)))
 	}
 	if len(links) > 0 {
 		fmt.Fprintf(&out, "\nIn the run's directory: %s.\n", strings.Join(links, ", "))

@@ -14,7 +14,6 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/base/markdown"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
 )
@@ -38,48 +37,48 @@ const (
 func Markdown(r Report) string {
 	var out strings.Builder
 	b := newBanner(r)
-	fmt.Fprintf(&out, "**%s**\n", markdown.Escape(b.Headline))
+	fmt.Fprintf(&out, "**%s**\n", textfmt.EscapeMarkdown(b.Headline))
 	sentences := []string{b.Reason, b.Remedy}
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil {
 		sentences = clipAll(core.Sentences, sentenceRunes, maxSentences)
 	}
 	visible := min(len(sentences), unfoldedSentences)
-	out.WriteString(markdown.Paragraphs(sentences[:visible]...))
-	out.WriteString(markdown.Collapsible("More about the violation", markdown.Paragraphs(sentences[visible:]...)))
-	out.WriteString(markdown.Paragraphs(r.Judged, b.Checkers))
+	out.WriteString(textfmt.MarkdownParagraphs(sentences[:visible]...))
+	out.WriteString(textfmt.MarkdownCollapsible("More about the violation", textfmt.MarkdownParagraphs(sentences[visible:]...)))
+	out.WriteString(textfmt.MarkdownParagraphs(r.Judged, b.Checkers))
 	out.WriteString(r.proofMarkdown())
 	if v := newFactsView(r); v != nil {
 		out.WriteString(v.markdown())
-		out.WriteString(markdown.Paragraphs(clipProse(r.Promise, sentenceRunes)))
+		out.WriteString(textfmt.MarkdownParagraphs(clipProse(r.Promise, sentenceRunes)))
 	}
 	out.WriteString(r.whyMarkdown())
-	out.WriteString(markdown.Paragraphs(r.Activity))
+	out.WriteString(textfmt.MarkdownParagraphs(r.Activity))
 	if about := r.describeSetup(); about != "" {
-		fmt.Fprintf(&out, "\nTested: %s\n", markdown.Escape(about))
+		fmt.Fprintf(&out, "\nTested: %s\n", textfmt.EscapeMarkdown(about))
 	}
 	notes := clipAll(r.Notes, sentenceRunes, maxNotes)
 	visible = min(len(notes), unfoldedNotes)
-	out.WriteString(markdown.Paragraphs(notes[:visible]...))
-	out.WriteString(markdown.Collapsible("More notes", markdown.Paragraphs(notes[visible:]...)))
+	out.WriteString(textfmt.MarkdownParagraphs(notes[:visible]...))
+	out.WriteString(textfmt.MarkdownCollapsible("More notes", textfmt.MarkdownParagraphs(notes[visible:]...)))
 
 	if r.Verdict.Status == checker.Valid {
 		// The run passed, so the command to repeat it is enough. Only a failure needs full instructions.
 		if r.Replay != "" {
-			out.WriteString(markdown.Collapsible("How to repeat it", "\n"+markdown.CodeBlock(r.Replay)))
+			out.WriteString(textfmt.MarkdownCollapsible("How to repeat it", "\n"+textfmt.MarkdownCodeBlock(r.Replay)))
 		}
 		return out.String()
 	}
 	if r.Facts == nil {
-		out.WriteString(markdown.Collapsible("Faults and logs", r.faultsAndLogs()))
+		out.WriteString(textfmt.MarkdownCollapsible("Faults and logs", r.faultsAndLogs()))
 	}
-	out.WriteString(markdown.Collapsible("How to reproduce it", r.reproduction()+r.exactReplay()))
+	out.WriteString(textfmt.MarkdownCollapsible("How to reproduce it", r.reproduction()+r.exactReplay()))
 	return out.String()
 }
 
 // MarkdownOfError is the summary of a run that came to no verdict, because of the error with the given text.
 func MarkdownOfError(text string) string {
 	lines := clipAll(strings.Split(text, "\n"), bannerRunes, maxSentences)
-	return "**Error: the run came to no verdict**\n\n" + markdown.CodeBlock(strings.Join(lines, "\n"))
+	return "**Error: the run came to no verdict**\n\n" + textfmt.MarkdownCodeBlock(strings.Join(lines, "\n"))
 }
 
 // proofMarkdown lists the operations that show the violation.
@@ -88,25 +87,25 @@ func (r Report) proofMarkdown() string {
 	if e == nil || e.View == nil {
 		return ""
 	}
-	list := "\n" + markdown.CodeBlock(e.View.text())
+	list := "\n" + textfmt.MarkdownCodeBlock(e.View.text())
 	if len(e.View.Table) > unfoldedOperations {
-		return markdown.Collapsible("The operations", list+markdown.Paragraphs(e.View.Omitted))
+		return textfmt.MarkdownCollapsible("The operations", list+textfmt.MarkdownParagraphs(e.View.Omitted))
 	}
-	return "\nThe operations:\n" + list + markdown.Paragraphs(e.View.Omitted)
+	return "\nThe operations:\n" + list + textfmt.MarkdownParagraphs(e.View.Omitted)
 }
 
 // faultsAndLogs lists the faults and the nodes' log lines at the time of the violation.
 func (r Report) faultsAndLogs() string {
 	var out strings.Builder
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil && len(core.Faults) > 0 {
-		fmt.Fprintf(&out, "\nThe faults:\n\n%s", markdown.CodeBlock(faultLines(core.Faults, r.Lasting)))
+		fmt.Fprintf(&out, "\nThe faults:\n\n%s", textfmt.MarkdownCodeBlock(faultLines(core.Faults, r.Lasting)))
 		if slices.ContainsFunc(core.Faults, func(s history.Span) bool { return s.Kind == "power" }) {
 			out.WriteString("\nA power cut kills the node. Its disk keeps what was synced, and may lose everything else.\n")
 		}
 	}
 	if len(r.Logs) > 0 {
 		fmt.Fprintf(&out, "\nThe nodes' last log lines before the violation:\n\n%s",
-			markdown.CodeBlock(strings.Join(r.Logs, "\n")))
+			textfmt.MarkdownCodeBlock(strings.Join(r.Logs, "\n")))
 	}
 	return out.String()
 }
@@ -122,7 +121,7 @@ func (r Report) exactReplay() string {
 		"original time:"
 	const warning = "\nA pass of these commands proves no fix, because any change can make a run miss the bug. " +
 		"Run the last one with `--seeds`, before the fix and after it.\n"
-	return "\n" + intro + "\n\n" + markdown.CodeBlock(r.Again) + markdown.Paragraphs(r.Replayed) + warning
+	return "\n" + intro + "\n\n" + textfmt.MarkdownCodeBlock(r.Again) + textfmt.MarkdownParagraphs(r.Replayed) + warning
 }
 
 // reproduction returns instructions for repeating the run, for a reader who has nothing but this text. The
@@ -136,7 +135,7 @@ func (r Report) reproduction() string {
 		"If it is not attached, ask the author of this report for it.\n")
 	folder := "an empty folder"
 	if r.Bug != "" {
-		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go.\n", markdown.Escape(r.Bug))
+		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go.\n", textfmt.EscapeMarkdown(r.Bug))
 	}
 	isSimulated := r.Runtime == "virtual"
 	needsSources := r.System != "node" && (isSimulated || slices.Contains(r.Programs, "go"))
@@ -163,11 +162,11 @@ func (r Report) reproduction() string {
 		return name
 	}
 	for _, path := range r.Binaries {
-		fmt.Fprintf(&out, "\nCopy this program of the store into %s: %s\n", folder, markdown.Escape(local(path)))
+		fmt.Fprintf(&out, "\nCopy this program of the store into %s: %s\n", folder, textfmt.EscapeMarkdown(local(path)))
 	}
 	for _, path := range r.Attached {
 		fmt.Fprintf(&out, "\nCopy this file, which belongs to the report, into %s: %s\n",
-			folder, markdown.Escape(local(path)))
+			folder, textfmt.EscapeMarkdown(local(path)))
 	}
 	if len(r.Programs) > 0 {
 		version := ""
@@ -175,11 +174,11 @@ func (r Report) reproduction() string {
 			version = fmt.Sprintf(" This run tested %s %s.", r.System, r.Store)
 		}
 		fmt.Fprintf(&out, "\nInstall %s on your PATH.%s\n",
-			markdown.Escape(strings.Join(r.Programs, " and ")), markdown.Escape(version))
+			textfmt.EscapeMarkdown(strings.Join(r.Programs, " and ")), textfmt.EscapeMarkdown(version))
 	}
 	for _, path := range slices.Sorted(maps.Keys(r.Files)) {
 		fmt.Fprintf(&out, "\nSave this as %s:\n\n%s",
-			markdown.Escape(local(path)), markdown.CodeBlock(compactJSON(path, r.Files[path])))
+			textfmt.EscapeMarkdown(local(path)), textfmt.MarkdownCodeBlock(compactJSON(path, r.Files[path])))
 	}
 	as := ""
 	hasDiskFaults := slices.ContainsFunc(r.Nemesis, func(kind string) bool {
@@ -188,7 +187,7 @@ func (r Report) reproduction() string {
 	if r.Runtime == "local" && hasDiskFaults {
 		as = " as root on Linux, because the nodes get disks of their own through FUSE"
 	}
-	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, markdown.CodeBlock(command))
+	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, textfmt.MarkdownCodeBlock(command))
 	return out.String()
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/golden"
-	"senkei/internal/base/markdown"
+	"senkei/internal/base/textfmt"
 )
 
 func TestBugReportContent(t *testing.T) {
@@ -52,9 +52,9 @@ func TestMarkdownEscapesStoreText(t *testing.T) {
 		"names_with_lines and #12":      "` names_with_lines and #12 `",
 		"n1>n2 was late, and no markup": "n1>n2 was late, and no markup",
 	} {
-		require.Equal(t, shown, markdown.Escape(said))
+		require.Equal(t, shown, textfmt.EscapeMarkdown(said))
 	}
-	require.Equal(t, "````text\n```\n````\n", markdown.CodeBlock("```"))
+	require.Equal(t, "````text\n```\n````\n", textfmt.MarkdownCodeBlock("```"))
 }
 
 func TestMarkdownFoldsLongMaterial(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/internal/base/markdown"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
 )
 
@@ -108,10 +108,10 @@ func (r Report) whyMarkdown() string {
 	}
 	text := "\n" + strings.Join(sentences, " ") + "\n"
 	if places := strings.TrimSpace(r.Diagnosis.PlacesText()); places != "" {
-		text += "\nWhere to look, the likeliest first:\n\n" + markdown.CodeBlock(places)
+		text += "\nWhere to look, the likeliest first:\n\n" + textfmt.MarkdownCodeBlock(places)
 	}
 	if details := strings.TrimSpace(r.Diagnosis.Details()); details != "" {
-		text += markdown.Collapsible("The store's code at that time", "\n"+markdown.CodeBlock(details))
+		text += textfmt.MarkdownCollapsible("The store's code at that time", "\n"+textfmt.MarkdownCodeBlock(details))
 	}
 	return text
 }

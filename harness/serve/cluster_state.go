@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/base/faultstage"
+	"senkei/internal/base/textfmt"
 )
 
 // clusterState tracks the faults, the leader and the nodes that are down, for the live view. It is safe for concurrent
@@ -26,7 +26,7 @@ type clusterState struct {
 }
 
 type liveFault struct {
-	stage   faultstage.Stage
+	stage   textfmt.FaultStage
 	since   time.Duration // when it reached the stage
 	text    string
 	stopped []string // the nodes that it certainly stops while it is in force
@@ -57,20 +57,20 @@ func (c *clusterState) addEvent(e historyEvent) {
 		c.leader, c.term = e.Node, string(e.Value)
 		return
 	case e.Phase == "begin":
-		f.stage = faultstage.Injecting
+		f.stage = textfmt.FaultInjecting
 	case e.Phase == "inject" && e.Error == "":
-		f.stage = faultstage.InForce
+		f.stage = textfmt.FaultInForce
 		if slices.Contains(haltingKinds, e.F) {
 			f.stopped = e.Targets
 		}
 	case e.Phase == "inject":
 		// A failed injection is undone, unless it never began.
-		if before, ok := c.faults[e.Fault]; !ok || before.stage != faultstage.Injecting {
+		if before, ok := c.faults[e.Fault]; !ok || before.stage != textfmt.FaultInjecting {
 			return
 		}
-		f.stage = faultstage.Healing
+		f.stage = textfmt.FaultHealing
 	case e.Phase == "heal":
-		f.stage = faultstage.Healing
+		f.stage = textfmt.FaultHealing
 	default:
 		return
 	}
@@ -114,7 +114,7 @@ func (c *clusterState) describe(m *Moment) {
 	for _, step := range slices.Sorted(maps.Keys(c.faults)) {
 		f := c.faults[step]
 		healedAt, wasHealed := c.healedAt[step]
-		if f.stage == faultstage.Healing && wasHealed && healedAt >= f.since {
+		if f.stage == textfmt.FaultHealing && wasHealed && healedAt >= f.since {
 			continue
 		}
 		m.Faults = append(m.Faults, f.stage.Describe(f.text))

@@ -10,7 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/sim"
 	"senkei/history"
-	"senkei/internal/base/profilename"
+	"senkei/internal/base/cmdline"
 	"senkei/nemesis"
 	"senkei/node/limits"
 	"senkei/node/replica"
@@ -116,7 +116,7 @@ func Profiles() []Profile {
 func FindProfile(name string) (Profile, error) {
 	var names []string
 	for _, p := range slices.Concat(Profiles(), Stages()) {
-		if profilename.Equal(p.Name, name) {
+		if cmdline.IsSameProfile(p.Name, name) {
 			return p, nil
 		}
 		names = append(names, p.Name)

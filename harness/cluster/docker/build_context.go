@@ -14,7 +14,7 @@ import (
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
 
-	"senkei/internal/base/resultsdir"
+	"senkei/internal/base/checkout"
 	"senkei/internal/harness/compose/services"
 )
 
@@ -106,7 +106,7 @@ func isRunStore(path string, d fs.DirEntry) bool {
 		return false
 	}
 	runs, _ := filepath.Glob(filepath.Join(path, "*", "*", "test.json"))
-	return len(runs) > 0 && !resultsdir.HoldsGoSource(path)
+	return len(runs) > 0 && !checkout.HoldsGoSource(path)
 }
 
 // readDockerignore reads the Dockerfile's own ignore file, such as db.Dockerfile.dockerignore, or else the context's.

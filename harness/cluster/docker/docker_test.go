@@ -28,7 +28,6 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/base/userimage"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -401,12 +400,12 @@ func TestNodesStartFromAFolderAndFromAnImageWithTheirFiles(t *testing.T) {
 	}, history.OnRegister, two)
 	require.ErrorContains(t, err, "docker pull senkei/none:such")
 	require.ErrorContains(t, err, "--binary echo=PATH")
-	require.ErrorIs(t, err, userimage.ErrUnavailable)
+	require.ErrorIs(t, err, dockerapi.ErrImageUnavailable)
 	_, err = New(r.options()).Start(t.Context(), imageSystem{
 		echo, cluster.Process{Build: t.TempDir()},
 	}, history.OnRegister, two)
 	require.ErrorContains(t, err, "has no Dockerfile")
-	require.ErrorIs(t, err, userimage.ErrUnavailable)
+	require.ErrorIs(t, err, dockerapi.ErrImageUnavailable)
 	require.Empty(t, r.leftovers(t))
 }
 

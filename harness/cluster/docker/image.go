@@ -24,7 +24,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/internal/errmark"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/base/userimage"
 	"senkei/internal/harness/compose/services"
 )
 
@@ -88,9 +87,9 @@ func (c *Cluster) imageOf(ctx context.Context, p cluster.Process, opts Options) 
 	}
 }
 
-// unavailableImagef formats an error that wraps userimage.ErrUnavailable.
+// unavailableImagef formats an error that wraps dockerapi.ErrImageUnavailable.
 func unavailableImagef(format string, args ...any) error {
-	return errmark.Mark(fmt.Errorf(format, args...), userimage.ErrUnavailable)
+	return errmark.Mark(fmt.Errorf(format, args...), dockerapi.ErrImageUnavailable)
 }
 
 // ensureImage returns the ID of the recipe's image, and creates the image if necessary. No other run can remove the

@@ -1,4 +1,4 @@
-// Package checkout finds the folders around a user's files.
+// Package checkout finds the folders around a user's files, and chooses the one for their runs.
 package checkout
 
 import (

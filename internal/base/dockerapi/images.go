@@ -116,3 +116,7 @@ func isTestLeftover(tag string) bool {
 	scope := path.Dir(rest)
 	return found && scope != testscope.Current() && testscope.Sees(scope)
 }
+
+// ErrImageUnavailable marks an image that the Docker daemon neither has nor can build. Only the user can fix that, so the
+// senkei command treats it as a wrong argument, and not as a failure of its own.
+var ErrImageUnavailable = errors.New("the image is unavailable")

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/internal/base/markdown"
+	"senkei/internal/base/textfmt"
 )
 
 // Markdown summarizes s for a CI job. It shows the first case, which usually stands for the whole command, and each
@@ -19,13 +19,13 @@ func (s Suite) Markdown() string {
 			out = &shown
 		}
 		if len(s.Cases) > 1 {
-			out.WriteString(markdown.Paragraphs(fmt.Sprintf("Test case %s, %s:", c.Class, c.Name)))
+			out.WriteString(textfmt.MarkdownParagraphs(fmt.Sprintf("Test case %s, %s:", c.Class, c.Name)))
 		}
 		out.WriteString(c.markdown())
 	}
 
-	heading := fmt.Sprintf("### %s\n", markdown.Escape(s.Name+" "+s.describeEnd()))
-	return heading + shown.String() + markdown.Collapsible("More test cases", hidden.String()) + "\n"
+	heading := fmt.Sprintf("### %s\n", textfmt.EscapeMarkdown(s.Name+" "+s.describeEnd()))
+	return heading + shown.String() + textfmt.MarkdownCollapsible("More test cases", hidden.String()) + "\n"
 }
 
 // describeEnd completes a sentence about the command, in line with its exit code.
@@ -50,11 +50,11 @@ func (c Case) markdown() string {
 		headline, details = details[0], details[1:]
 	}
 	headline = cmp.Or(strings.TrimSpace(headline), c.Name)
-	text := fmt.Sprintf("\n**%s**\n", markdown.Escape(headline)) + markdown.Paragraphs(c.Warnings...)
+	text := fmt.Sprintf("\n**%s**\n", textfmt.EscapeMarkdown(headline)) + textfmt.MarkdownParagraphs(c.Warnings...)
 
 	details = slices.DeleteFunc(slices.Clone(details), func(line string) bool { return slices.Contains(c.Warnings, line) })
 	if len(details) > 0 {
-		text += "\n" + markdown.CodeBlock(strings.Join(details, "\n"))
+		text += "\n" + textfmt.MarkdownCodeBlock(strings.Join(details, "\n"))
 	}
 	return text
 }

@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/campaign"
-	"senkei/internal/base/resultsdir"
+	"senkei/internal/base/checkout"
 	"senkei/internal/run/usage"
 )
 
@@ -30,7 +30,7 @@ const (
 // different version of the campaign, DefaultDir appends part of the campaign's ID to the name. Editing a
 // campaign therefore does not overwrite its earlier results.
 func DefaultDir(c campaign.Campaign) Dir {
-	dir := Dir(filepath.Join(resultsdir.Default(), "campaigns", c.Name))
+	dir := Dir(filepath.Join(checkout.ResultsDir(), "campaigns", c.Name))
 	if dir.holdsOther(c) {
 		dir += Dir("-" + c.ID()[:8])
 	}

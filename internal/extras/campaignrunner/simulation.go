@@ -13,7 +13,6 @@ import (
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
 	"senkei/internal/extras/sweep"
-	"senkei/internal/extras/worker"
 	"senkei/internal/harness/seedloop"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/usage"
@@ -86,7 +85,7 @@ func (r *Runner) shrink(
 		fmt.Sprintf("--runs=%d", shrinkRuns),
 	}
 	var shrunk sweep.Shrunk
-	_, err = worker.Run(ctx, path, append(args, s.Args()...), func(result sweep.Shrunk) { shrunk = result })
+	_, err = sweep.RunWorker(ctx, path, append(args, s.Args()...), func(result sweep.Shrunk) { shrunk = result })
 	if err != nil {
 		return "", fmt.Errorf("shrink seed %d: %w", seed, err)
 	}

@@ -11,7 +11,7 @@ import (
 	"senkei/harness/matrix"
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
-	"senkei/internal/extras/worker"
+	"senkei/internal/extras/sweep"
 )
 
 // Execute runs a senkei subprocess that prints a JSON result, and converts that to an Outcome.
@@ -21,7 +21,7 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 		return matrix.Outcome{Status: matrix.Failed, Reason: err.Error()}
 	}
 	var result harness.Result
-	code, err := worker.Run(ctx, self, args, func(r harness.Result) { result = r })
+	code, err := sweep.RunWorker(ctx, self, args, func(r harness.Result) { result = r })
 	if err != nil {
 		status := matrix.Failed
 		if code == campaign.ExitUsage {
@@ -45,7 +45,7 @@ func RunError(all ...matrix.Outcome) error {
 	for _, o := range all {
 		switch {
 		case o.DiskFull:
-			return worker.DiskFullError(o.Reason)
+			return sweep.DiskFullError(o.Reason)
 		case o.Status == matrix.Failed:
 			return errors.New(o.Reason)
 		}

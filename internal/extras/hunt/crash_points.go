@@ -7,7 +7,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/internal/run/choices"
+	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )
 
@@ -32,7 +32,7 @@ type diskCall struct {
 	// surplus is the most by which the calls of a run outnumbered its restarts. Those were probably made by running nodes.
 	surplus int
 	// The store may make the call only with the settings that its run chose, or only for that run's maintenance.
-	chosen   []choices.Choice
+	chosen   []runsetup.Choice
 	requests []nemesis.Fault
 }
 
@@ -61,13 +61,13 @@ func (h *liveHunt) learnCrashPoints(first *Attack, recorded harness.Test, applie
 		case i >= 0:
 			// The call may recur only with this run's settings.
 			if !known[i].recurs() && surplus >= recurringCalls {
-				known[i].chosen = choices.Of(recorded)
+				known[i].chosen = runsetup.ChoicesOf(recorded)
 			}
 			known[i].Count = max(known[i].Count, c.Count)
 			known[i].surplus = max(known[i].surplus, surplus)
 		case len(known) < diskCallsMax && !truncatesLeftovers(c, recorded.DiskCalls):
 			known = append(known, &diskCall{
-				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: choices.Of(recorded), requests: requestsOf(applied),
+				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: runsetup.ChoicesOf(recorded), requests: requestsOf(applied),
 			})
 		}
 	}

@@ -21,7 +21,6 @@ import (
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/experiment/liverunner"
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
@@ -205,7 +204,7 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 		return nil, err
 	}
 	h.System.Executables.Versions = launcher.System.Executables.Versions
-	return &liverunner.Runner{Launcher: launcher, Options: options}, nil
+	return &runsetup.LiveRunner{Launcher: launcher, Options: options}, nil
 }
 
 // play makes all runs of the hunt on runner.

@@ -9,7 +9,6 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
@@ -100,7 +99,7 @@ func (h *liveHunt) chooseLoad(t *harness.Test, a *Attack) {
 func (h *liveHunt) chooseSettings(t *harness.Test, attacks []*Attack) {
 	// A crash point gets the settings under which its call was seen.
 	if i := slices.IndexFunc(attacks, func(a *Attack) bool { return a.call != nil }); i >= 0 {
-		choices.RepeatSettings(t, attacks[i].call.chosen...)
+		runsetup.RepeatSettings(t, attacks[i].call.chosen...)
 		return
 	}
 
@@ -110,7 +109,7 @@ func (h *liveHunt) chooseSettings(t *harness.Test, attacks []*Attack) {
 	isLaterStage := first.turn() > int(lockWorkload)
 	startsProcesses := !h.System.IsRunning() && h.System.Layout == nil // other nodes do not get the description's settings
 	if isKnownToStart && isLaterStage && startsProcesses {
-		choices.DrawSettings(rand.New(rand.NewPCG(t.Seed, 4)), t, h.System)
+		runsetup.DrawSettings(rand.New(rand.NewPCG(t.Seed, 4)), t, h.System)
 	}
 }
 

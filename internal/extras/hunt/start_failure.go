@@ -10,7 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/internal/base/userimage"
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/check/tally"
 )
 
@@ -35,7 +35,7 @@ const (
 // blameStart returns the cause for which the cluster of r never served.
 func (h *liveHunt) blameStart(r *run) startFailure {
 	lacksDiskSpace := errors.Is(r.err, harness.ErrDiskFull) || errors.Is(r.err, syscall.ENOSPC)
-	lacksImage := errors.Is(r.err, userimage.ErrUnavailable)
+	lacksImage := errors.Is(r.err, dockerapi.ErrImageUnavailable)
 	lacksRuntime := errors.Is(r.err, harness.ErrRuntimeFailed)
 
 	switch {

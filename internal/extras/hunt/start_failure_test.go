@@ -10,7 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/internal/base/userimage"
+	"senkei/internal/base/dockerapi"
 )
 
 func TestAStoreThatDoesNotStartOnSenkeisDisksIsTriedWithoutThem(t *testing.T) {
@@ -54,7 +54,7 @@ func TestAClusterThatHasStartedBeforeHasNoExcuseAlone(t *testing.T) {
 }
 
 func TestNoVariantIsBlamedForTheMachine(t *testing.T) {
-	for _, cause := range []error{harness.ErrDiskFull, userimage.ErrUnavailable, harness.ErrRuntimeFailed} {
+	for _, cause := range []error{harness.ErrDiskFull, dockerapi.ErrImageUnavailable, harness.ErrRuntimeFailed} {
 		f := newFakeHunt(t, func(r *fakeRun) { r.startErr = cause })
 		_, err := f.tryToRun(t)
 		require.ErrorIs(t, err, cause)

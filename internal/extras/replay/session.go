@@ -17,7 +17,6 @@ import (
 	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
-	"senkei/internal/run/experiment/liverunner"
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
@@ -172,7 +171,7 @@ func (s *Session) openLive(ctx context.Context) error {
 	if s.launcher, err = r.Setup.NewLauncher(ctx, s.system, rt); err != nil {
 		return err
 	}
-	s.Loop = &experiment.Loop{Runner: &liverunner.Runner{Launcher: s.launcher, Options: s.options.Options}}
+	s.Loop = &experiment.Loop{Runner: &runsetup.LiveRunner{Launcher: s.launcher, Options: s.options.Options}}
 	return nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
-	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/runsetup"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
@@ -138,9 +138,9 @@ func (s *simulatedShrinker) dropFaults(ctx context.Context) (bool, error) {
 // dropChoices is the third stage.
 func (s *simulatedShrinker) dropChoices(ctx context.Context) error {
 	for n := range uint64(fewSeedsMax) {
-		for _, choice := range choices.Of(s.Best.Spec.Test) {
+		for _, choice := range runsetup.ChoicesOf(s.Best.Spec.Test) {
 			candidate := s.Best.Spec.WithoutExpectations().WithSeed(s.Best.Spec.Test.Seed + n)
-			candidate.Test = choices.Without(candidate.Test, choice)
+			candidate.Test = runsetup.WithoutChoices(candidate.Test, choice)
 
 			if _, err := s.tryAll(ctx, endingAfterFaults(candidate)); err != nil {
 				return err

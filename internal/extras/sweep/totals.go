@@ -16,7 +16,6 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
-	"senkei/internal/extras/worker"
 	"senkei/internal/harness/seedloop"
 	"senkei/node/marks"
 )
@@ -73,7 +72,7 @@ func (t *Totals) RunWorkers(ctx context.Context, path string, args []string, job
 	for index := range jobs {
 		workerArgs := append(slices.Clone(args), "--jobs", fmt.Sprint(jobs), "--worker", fmt.Sprint(index))
 		workers.Go(func() error {
-			code, err := worker.Run(ctx, path, workerArgs, t.Add)
+			code, err := RunWorker(ctx, path, workerArgs, t.Add)
 			if err == nil && code != 0 {
 				err = errors.New("it ended before its time")
 			}

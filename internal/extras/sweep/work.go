@@ -13,7 +13,6 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
-	"senkei/internal/extras/worker"
 	"senkei/internal/harness/seedloop"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/usage"
@@ -96,7 +95,7 @@ type WorkerTotals struct {
 //
 // Work tunes the Go runtime, so the process should do nothing else.
 func (c Config) Work(ctx context.Context, out io.Writer, all Range, index, jobs int) error {
-	worker.TuneRuntime()
+	TuneRuntime()
 	if !binaries.ActivateBug(c.Bug) {
 		return usage.Errorf("--bug %s: this senkei has no bugs", c.Bug)
 	}

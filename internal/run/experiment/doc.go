@@ -4,7 +4,7 @@
 //
 //   - A [Spec] is the input of a run: its settings, the choices of its seed, and its planned faults. It is stored before
 //     the run begins, and never changed.
-//   - A [Runner] turns a spec into a judged [Run]. Package liverunner does so on real nodes, and package simrunner on
+//   - A [Runner] turns a spec into a judged [Run]. Package runsetup does so on real nodes, and package simrunner on
 //     virtual time. Package experimenttest has a fake, so that a policy can be tested without a build.
 //   - A [Loop] plays many runs, several at a time, and owns their budget.
 //   - A [Target] is a recorded failure, and says whether another run has the same one.

@@ -10,7 +10,6 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/maelstrom"
-	"senkei/internal/run/cleanup"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
@@ -40,7 +39,7 @@ func (m Maelstrom) Execute(ctx context.Context, store string, f MaelstromFronten
 		return err
 	}
 
-	if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
+	if err := RemoveCrashed(ctx, f.Out); err != nil {
 		return err
 	}
 	dir, err := harness.NewDir(store, m.Test.Name, m.Test.Started)

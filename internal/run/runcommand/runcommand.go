@@ -16,7 +16,6 @@ import (
 	"senkei/harness"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/cleanup"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runsetup"
@@ -121,7 +120,7 @@ type Frontend struct {
 // If a node fails on virtual time, the result may be that of a cross-check; see [simrunner.Runner.Review].
 func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
 	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
-		if err := cleanup.RemoveCrashed(ctx, f.Out); err != nil {
+		if err := RemoveCrashed(ctx, f.Out); err != nil {
 			return "", harness.Result{}, err
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/run/attached"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 )
@@ -61,8 +60,8 @@ func localRuntime(base local.Options) Runtime {
 // store uses this runtime if and only if its YAML file gives the addresses of running nodes, in an endpoints
 // section.
 func existingClusterRuntime() Runtime {
-	return Runtime{attached.Name, alwaysAvailable, func(o Options) cluster.Runtime {
-		return attached.Runtime{OpTimeout: o.OpTimeout}
+	return Runtime{Endpoints, alwaysAvailable, func(o Options) cluster.Runtime {
+		return endpointsRuntime{OpTimeout: o.OpTimeout}
 	}}
 }
 
@@ -98,7 +97,7 @@ func For(s systems.System) []Runtime {
 // returns a short reason for the choice, to show to the user.
 func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime, why string, err error) {
 	if s.IsRunning() {
-		if name != Auto && name != attached.Name {
+		if name != Auto && name != Endpoints {
 			return chosen, "", usage.Errorf("--runtime %s: %s has endpoints, so its nodes are running already; "+
 				"omit --runtime", cmdline.RuntimeName(name), s.Name)
 		}

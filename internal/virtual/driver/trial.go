@@ -8,7 +8,6 @@ import (
 	"io"
 
 	"senkei/internal/run/systems"
-	"senkei/internal/run/trial"
 	"senkei/internal/virtual/addrcheck"
 	"senkei/internal/virtual/job"
 )
@@ -18,7 +17,7 @@ func runTrial(
 	ctx context.Context, sys systems.System, o systems.Options, rt *runtime, show func(text string),
 ) (job.Outcome, error) {
 	log := trialLog{rt, show}
-	findings, err := trial.Run(ctx, sys, o, rt, log, rt.job.VerboseTrial)
+	findings, err := systems.RunTrial(ctx, sys, o, rt, log, rt.job.VerboseTrial)
 
 	c := rt.cluster
 	switch {
@@ -39,7 +38,7 @@ func runTrial(
 //
 // A store that cannot reach its nodes gives many wrong answers, and the trial blames each on a rule or on the store. Only
 // their cause is worth reporting.
-func blameAddresses(c *simulatedCluster, findings trial.Findings, hasProgram bool, log io.Writer) trial.Findings {
+func blameAddresses(c *simulatedCluster, findings systems.TrialFindings, hasProgram bool, log io.Writer) systems.TrialFindings {
 	var causes []string
 	for i, f := range addrcheck.Check(c.hostsForAddressCheck()) {
 		if i == 0 {
@@ -59,7 +58,7 @@ func blameAddresses(c *simulatedCluster, findings trial.Findings, hasProgram boo
 	if len(causes) == 0 {
 		return findings
 	}
-	return trial.Findings{Mistakes: causes}
+	return systems.TrialFindings{Mistakes: causes}
 }
 
 // trialLog is the log of a trial. It falls silent once a node has done something that cannot be simulated, because the

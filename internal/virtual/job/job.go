@@ -9,7 +9,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/check/nodedata"
-	"senkei/internal/run/trial"
+	"senkei/internal/run/systems"
 	"senkei/internal/virtual/trace"
 	"senkei/nemesis"
 )
@@ -128,7 +128,7 @@ type Outcome struct {
 	// FixedPort is a port on which a program listened without being told to by the description, or 0.
 	FixedPort uint16 `json:"fixed_port,omitempty"`
 	// Findings answers Job.Trial. It is nil if the trial did not come to its end.
-	Findings *trial.Findings `json:"findings,omitempty"`
+	Findings *systems.TrialFindings `json:"findings,omitempty"`
 	// Trace answers Job.Probe.
 	Trace trace.Trace `json:"trace,omitzero"`
 	// Stacks answers Job.StacksAt. It is empty if the run ended before that time.

@@ -20,7 +20,7 @@ import (
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/usage"
-	"senkei/internal/virtual/delve"
+	"senkei/internal/virtual/launch"
 )
 
 // This file provides the programs that run in the container: the image with Senkei and Go, and Delve.
@@ -135,7 +135,7 @@ const (
 // linuxDelve returns the path of a Delve for the container, of the same version as the user's. It builds that once,
 // into the user's cache folder.
 func (l *launcher) linuxDelve(ctx context.Context) (string, error) {
-	installed, err := delve.Find(ctx)
+	installed, err := launch.FindDelve(ctx)
 	if err != nil {
 		return "", err
 	}

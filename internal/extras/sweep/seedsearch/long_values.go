@@ -14,7 +14,6 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
-	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
@@ -63,7 +62,7 @@ func (s *sweeper) probeValues(
 	ctx context.Context, setup runsetup.Options,
 ) (failed *experiment.Run, warning string, _ error) {
 	// A store that takes the longest values takes all. One that refuses them may still take those of this seed.
-	for _, bytes := range []int{choices.ValueBytesMax, setup.ValueBytes} {
+	for _, bytes := range []int{runsetup.ValueBytesMax, setup.ValueBytes} {
 		kind := valueKind{setup.Workload, bytes}
 		once, _ := s.valueProbes.LoadOrStore(kind, sync.OnceValues(func() (*valueProbe, error) {
 			return s.newValueProbe(ctx, kind)

@@ -16,7 +16,6 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/tally"
-	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
@@ -83,9 +82,9 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 	isAlone := rng.IntN(singleNodeOneIn) == 0 && s.Resizable && s.canRestartNodes()
 	setup.Workload = s.drawWorkload(rng)
 	if workload, _ := usage.FindWorkload(setup.Workload); workload.Object == history.OnRegister {
-		choices.DrawWorkload(rng, &setup.Test)
+		runsetup.DrawWorkload(rng, &setup.Test)
 	}
-	choices.DrawSettings(rng, &setup.Test, s.system)
+	runsetup.DrawSettings(rng, &setup.Test, s.system)
 
 	if setup.ValueBytes != s.Setup.ValueBytes {
 		failed, warning, err := s.probeValues(ctx, setup)
@@ -93,13 +92,13 @@ func (s *sweeper) runSeed(ctx context.Context, seed *SeedRun) (*experiment.Run, 
 			return failed, err
 		}
 		if warning != "" {
-			setup.Test = choices.WithoutLongValues(setup.Test)
+			setup.Test = runsetup.WithoutLongValues(setup.Test)
 			seed.Untested = append(seed.Untested, warning)
 		}
 	}
 
 	mayShorten := s.Setup.Time == 0 && rate != lastingOutageRate
-	if setup.ValueBytes == choices.ValueBytesMax && mayShorten {
+	if setup.ValueBytes == runsetup.ValueBytesMax && mayShorten {
 		setup.Time = min(setup.Time, harness.Duration(longValuesLengthMax))
 	}
 
@@ -327,7 +326,7 @@ func (s *sweeper) runSetup(ctx context.Context, setup runsetup.Options) (*experi
 
 // repeatCommand extends the command that names the store to the one that makes the run t.
 func repeatCommand(command cmdline.Command, t harness.Test) cmdline.Command {
-	for _, c := range choices.Of(t) {
+	for _, c := range runsetup.ChoicesOf(t) {
 		command = command.Flag(c.Flag, c.Value)
 	}
 	if t.Disk != "" {

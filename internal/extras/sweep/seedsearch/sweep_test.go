@@ -14,7 +14,6 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/loop"
-	"senkei/internal/run/choices"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/runsetup"
@@ -279,7 +278,7 @@ func TestTheCommandOfASeedHasItsChoices(t *testing.T) {
 
 	chosen := 0
 	for _, r := range reported {
-		for _, c := range choices.Of(r.Spec.Test) {
+		for _, c := range runsetup.ChoicesOf(r.Spec.Test) {
 			require.Regexp(t, "--"+c.Flag+"[ =]"+c.Value, r.Spec.Test.Replay)
 			chosen++
 		}
