@@ -13,7 +13,7 @@
 //   - [senkei/checker] defines properties and verdicts. [senkei/checker/linearizable] checks a history against
 //     one of [senkei/checker/models], and [senkei/checker/isolation] checks transactions.
 //
-// docs/library.md introduces the library, and docs/architecture.md maps the code.
+// docs/checking/library.md introduces the library, and docs/dev/architecture.md maps the code.
 package senkei
 
 import "embed"
@@ -30,10 +30,10 @@ var Dockerfile string
 //
 // Folders in which people start runs are embedded by pattern, so that their recordings stay out.
 //
-//go:embed go.mod go.sum Dockerfile README.md *.go cmd/*/*.go
+//go:embed go.mod go.sum Dockerfile README.md CONTRIBUTING.md *.go cmd/*/*.go
 //go:embed checker golden harness history machine nemesis node senkeitest simtest workloads
 //go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/virtual
 //go:embed internal/dev/testlevel internal/dev/testport
-//go:embed docs/*.md docs/*.yaml docs/exercises/*.yaml docs/course/*.md docs/course/histories/*.jsonl
-//go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml
+//go:embed docs/*.md docs/*/*.md docs/*.yaml docs/exercises/*.yaml docs/course/histories/*.jsonl
+//go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml examples/systems/*/README.md
 var Source embed.FS

@@ -81,9 +81,9 @@ func TestMap(t *testing.T) {
 	clients.Wait()
 } // here the test fails unless the map was linearizable
 
-// The code in docs/library.md must match these tests.
+// The code in docs/checking/library.md must match these tests.
 func TestTheDocumentShowsWhatRuns(t *testing.T) {
-	text, err := os.ReadFile("../docs/library.md")
+	text, err := os.ReadFile("../docs/checking/library.md")
 	require.NoError(t, err)
 	var tests string
 	for _, file := range []string{"usage_test.go", "storetest/storetest_test.go"} {

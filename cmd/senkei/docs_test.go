@@ -97,9 +97,9 @@ func TestDocsCountsAreCurrent(t *testing.T) {
 func TestDocsNameEveryTableEntry(t *testing.T) {
 	pages := readDocs(t)
 	for path, all := range map[string][]string{
-		"docs/workloads.md": names(workloads.All(), func(w workloads.Workload) string { return w.Name }),
-		"docs/histories.md": names(specs.All(), func(m specs.Spec) string { return m.ID }),
-		"docs/faults.md":    names(nemesis.Kinds(), func(k nemesis.Kind) string { return k.Name() }),
+		"docs/reference/workloads.md": names(workloads.All(), func(w workloads.Workload) string { return w.Name }),
+		"docs/checking/histories.md":  names(specs.All(), func(m specs.Spec) string { return m.ID }),
+		"docs/reference/faults.md":    names(nemesis.Kinds(), func(k nemesis.Kind) string { return k.Name() }),
 	} {
 		for _, name := range all {
 			require.Contains(t, pages[path], "`"+name+"`", path)

@@ -51,7 +51,7 @@ func applyDiff(t *testing.T, diff string) {
 }
 
 func TestGuideQuotesTheStoreOnRPCAsItIs(t *testing.T) {
-	page := readText(t, repository+"/docs/go-client.md")
+	page := readText(t, repository+"/docs/guide/go-client.md")
 	require.Contains(t, readText(t, rpcStore+"/senkeiclient/client.go"), codeBlocks(page, "go")[0])
 
 	description := regexp.MustCompile(` +#.*`).ReplaceAllString(readText(t, rpcStore+"/system.yaml"), "")

@@ -40,7 +40,7 @@ func savedFiles(page string) map[string]string {
 var quotedSourceLine = regexp.MustCompile(`(?m)main\.go:(\d+)  \| (.*?)(?:  <- .*)?$`)
 
 func TestGuideQuotesTheExampleStoreAsItIs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/diagnose.md")
+	page, err := os.ReadFile("../../docs/guide/diagnose.md")
 	require.NoError(t, err)
 	source, err := os.ReadFile("../../examples/gostore/main.go")
 	require.NoError(t, err)
@@ -68,9 +68,9 @@ func TestGuideQuotesTheExampleStoreAsItIs(t *testing.T) {
 func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 	testlevel.Slow(t, testlevel.Cluster)
 	needsPython(t)
-	page, err := os.ReadFile("../../docs/systems.md")
+	page, err := os.ReadFile("../../docs/guide/systems.md")
 	require.NoError(t, err)
-	sequel, err := os.ReadFile("../../docs/workload-programs.md")
+	sequel, err := os.ReadFile("../../docs/guide/workload-programs.md")
 	require.NoError(t, err)
 	page = append(page, sequel...)
 	failures := []string{"linearizability: stale read", "workload: failed assertion: a stored document is read whole"}
@@ -108,7 +108,7 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {
 	testlevel.Slow(t, testlevel.Cluster)
 	needsPython(t)
-	page, err := os.ReadFile("../../docs/systems.md")
+	page, err := os.ReadFile("../../docs/guide/systems.md")
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	files := savedFiles(string(page))

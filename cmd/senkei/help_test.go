@@ -73,7 +73,7 @@ func TestHelpPrintsEveryListedPage(t *testing.T) {
 		_, stdout, _ := senkei("help", page.name)
 		require.True(t, strings.HasPrefix(stdout, "# "+page.summary), page.name)
 	}
-	for _, link := range []string{"failover.yaml", "../examples/schedules/failover.yaml", "docs/hunt.md", "faults.md#x"} {
+	for _, link := range []string{"failover.yaml", "../examples/schedules/failover.yaml", "docs/guide/hunt.md", "faults.md#x"} {
 		_, stdout, stderr := senkei("help", link)
 		require.NotEmpty(t, stdout, stderr)
 	}

@@ -79,7 +79,7 @@ func TestAHangIsTheStoresOnlyIfTheProgramAskedIt(t *testing.T) {
 
 func TestGuideFindsAndFixesAWriteThatTakesEffectTwice(t *testing.T) {
 	s := newSimulator(t)
-	page, client := readText(t, repository+"/docs/go-client.md"), readText(t, rpcStore+"/senkeiclient/client.go")
+	page, client := readText(t, repository+"/docs/guide/go-client.md"), readText(t, rpcStore+"/senkeiclient/client.go")
 	enterRPCStore(t)
 
 	require.Contains(t, requireExit(t, 0, "system", "new"), "Wrote system.yaml and senkeiclient/client.go.")

@@ -1,5 +1,5 @@
 // Package extending has an example of each kind of plug-in. Each is one file, plus one entry in the tables
-// below. docs/extending.md quotes them.
+// below. docs/dev/extending.md quotes them.
 package extending
 
 import (
@@ -191,7 +191,7 @@ func TestCustomFormat(t *testing.T) {
 }
 
 func TestPageQuotesTheExamples(t *testing.T) {
-	page, err := os.ReadFile("../extending.md")
+	page, err := os.ReadFile("../dev/extending.md")
 	require.NoError(t, err)
 	files, err := filepath.Glob("*_test.go")
 	require.NoError(t, err)

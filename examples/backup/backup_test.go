@@ -32,7 +32,7 @@ func TestTheGuideQuotesTheCodeAsItIs(t *testing.T) {
 		require.NoError(t, err)
 		code += string(text)
 	}
-	guide, err := os.ReadFile("../../docs/simulate-node.md")
+	guide, err := os.ReadFile("../../docs/raft/simulate-node.md")
 	require.NoError(t, err)
 	blocks := strings.Split(string(guide), "```go\n")[1:]
 	require.NotEmpty(t, blocks)

@@ -1,5 +1,5 @@
 // Gostore is a key-value store on one node, with one bug left in on purpose. The guide finds the bug, explains it and
-// fixes it: see docs/diagnose.md.
+// fixes it: see docs/guide/diagnose.md.
 //
 // It answers GET /KEY and PUT /KEY over HTTP. It serves reads from memory, and appends each write to the file "wal",
 // from which it recovers after a crash.

@@ -103,7 +103,7 @@ func TestMistakesAreFoundInTheirStageByTheNameOfTheRule(t *testing.T) {
 func TestTheFirstNodeOfThePageServesAloneAndNotInCompany(t *testing.T) {
 	source, err := os.ReadFile("first.py")
 	require.NoError(t, err)
-	page, err := os.ReadFile("../../docs/simulate-node.md")
+	page, err := os.ReadFile("../../docs/raft/simulate-node.md")
 	require.NoError(t, err)
 	require.Contains(t, string(page), "```python\n"+string(source)+"```\n")
 	counts, failed := try(t, "first.py", "restart", 1, 3)

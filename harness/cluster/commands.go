@@ -10,7 +10,7 @@ import (
 // implements Commander, and can inject the fault.
 //
 // Users define a fault by giving commands, such as "docker pause" to inject it and "docker unpause" to heal
-// it. See "Faults of your own" in docs/descriptions.md.
+// it. See "Faults of your own" in docs/reference/descriptions.md.
 func CanRun(fault string) Capability { return Capability("the commands of the fault " + fault) }
 
 // Commander injects and heals user-defined faults by running their FaultCommands.

@@ -17,7 +17,7 @@ import (
 )
 
 // This file holds the server's HTTP interface. The routes, JSON fields and status codes for clients are
-// documented in docs/simulate-node.md. They must not change, because the YAML files in which users describe their
+// documented in docs/raft/simulate-node.md. They must not change, because the YAML files in which users describe their
 // systems depend on them. Peers use POST /message; see peers.send.
 
 const (

@@ -16,7 +16,7 @@ import (
 )
 
 // This file parses and validates the output of a user's node program. The program answers each event with one
-// line of JSON, which holds a list of actions. The field names are documented in docs/simulate-node.md. They must
+// line of JSON, which holds a list of actions. The field names are documented in docs/raft/simulate-node.md. They must
 // not change, because users' programs depend on them.
 //
 // The errors here are worded as the second half of a sentence, because node.ask puts the program's name and its

@@ -11,7 +11,7 @@ import (
 )
 
 // This file encodes the events that a program receives, each as one line of JSON. Users' programs depend on the field
-// names, which docs/simulate-node.md documents, so the names must not change.
+// names, which docs/raft/simulate-node.md documents, so the names must not change.
 
 // seedBits is the number of bits in the seed that a program receives. The seed is shortened because some JSON parsers
 // round integers above 2^53.

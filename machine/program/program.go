@@ -1,5 +1,5 @@
 // Package program runs nodes written in any language. A program reads each event as a line of JSON,
-// and answers with one line that lists its actions. docs/simulate-node.md describes the protocol.
+// and answers with one line that lists its actions. docs/raft/simulate-node.md describes the protocol.
 //
 // Create a Host for the program's command with New, use Host.Node as the machine.New function, and
 // call Host.Close when done.

@@ -11,7 +11,7 @@ import (
 
 // status is a program's report of its own state, as sent in a "status" action. A field that the program omits keeps its
 // previous value, except "first", which defaults to 1. Users' programs depend on the JSON names, which
-// docs/simulate-node.md documents.
+// docs/raft/simulate-node.md documents.
 type status struct {
 	Leader  strictjson.Field[string] `json:"leader"`
 	Term    strictjson.Field[uint64] `json:"term"`

@@ -10,7 +10,7 @@ import (
 	"senkei/node/replica"
 )
 
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 // Code says why a request failed. It is either a code from package replica or one of the constants below.
 type Code = replica.Code

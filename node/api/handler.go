@@ -49,7 +49,7 @@ type Store interface {
 //
 // A key is one escaped path segment. With ?forward=true a follower passes the request on to the leader. The
 // headers Senkei-Client and Senkei-Seq make a write take effect at most once, however often it is sent (see
-// kv.Command). The body of every error response is an Error in JSON. docs/api.md has the details.
+// kv.Command). The body of every error response is an Error in JSON. docs/raft/api.md has the details.
 type Handler struct {
 	store       Store
 	options     HandlerOptions

@@ -18,7 +18,7 @@ import (
 // This file implements the server's side of the administrative routes: /members, which lists, adds and
 // removes servers, and /leader, which transfers the leadership.
 //
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 // Member is one server of the cluster.
 type Member struct {

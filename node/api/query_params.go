@@ -34,7 +34,7 @@ type queryParams struct {
 
 // keyRange is a range of keys as clients write it. A client gives either a prefix, or the two bounds "from" and "to".
 //
-// Its JSON names are part of the HTTP API (docs/api.md), and must not change.
+// Its JSON names are part of the HTTP API (docs/raft/api.md), and must not change.
 type keyRange struct {
 	Prefix *string `json:"prefix,omitempty"`
 	From   *string `json:"from,omitempty"`

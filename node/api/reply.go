@@ -14,7 +14,7 @@ import (
 // This file defines the replies that the client decodes, and the code with which the server encodes them. The
 // server builds most of the JSON by hand, so a new field must be added both to the struct and to the encoder.
 //
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 // Reply is the result of a completed operation on one key.
 type Reply struct {

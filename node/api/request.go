@@ -18,7 +18,7 @@ import (
 )
 
 // This file turns an HTTP request into a replica.Request, on the server. To add a path, edit parseRequest. To
-// add an operation on a key, edit routeOp and parseKey. docs/api.md documents the routes, which must stay
+// add an operation on a key, edit routeOp and parseKey. docs/raft/api.md documents the routes, which must stay
 // compatible.
 
 const (

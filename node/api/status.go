@@ -7,7 +7,7 @@ import (
 	"senkei/node/raft"
 )
 
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 // Status is the answer to GET /status: how a node sees itself and the cluster.
 type Status struct {

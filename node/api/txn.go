@@ -21,7 +21,7 @@ import (
 //	 "then": [{"put": {"key": "x", "value": "2"}}, {"increment": {"key": "n", "by": 5}}],
 //	 "else": [{"get": {"key": "x"}}, {"range": {"prefix": "a"}}]}
 //
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 type txnJSON struct {
 	Compares []compareJSON `json:"compares,omitempty"`

@@ -28,7 +28,7 @@ import (
 // If the watch fails, the last line encodes an [Error] instead. A client recognizes that line by its "code"
 // field.
 //
-// The JSON names in this file are part of the HTTP API (docs/api.md). Clients depend on them, so they must not change.
+// The JSON names in this file are part of the HTTP API (docs/raft/api.md). Clients depend on them, so they must not change.
 
 // Changes is a batch of events that a watch reports. The server sends each batch as one line of JSON.
 type Changes struct {

@@ -101,7 +101,7 @@ func TestStore(t *testing.T) {
 }
 
 func TestTheGuideShowsTheTestAsItIs(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/library.md")
+	guide, err := os.ReadFile("../../docs/checking/library.md")
 	require.NoError(t, err)
 	own, err := os.ReadFile("storetest_test.go")
 	require.NoError(t, err)

@@ -1,4 +1,4 @@
-// Command quorum is a small leaderless register store, the system under test in docs/extending.md. Every node
+// Command quorum is a small leaderless register store, the system under test in docs/dev/extending.md. Every node
 // holds a copy of each register. The node that receives a request coordinates it with a majority of the copies.
 //
 // The algorithm is from Attiya, Bar-Noy and Dolev, "Sharing memory robustly in message-passing systems",

@@ -113,10 +113,10 @@ func TestReferenceDocumentsEveryField(t *testing.T) {
 	fields := root.fields(t, "")
 	require.Contains(t, fields, "objects.*.*.steps.answers.take.*.header")
 
-	page := readDocsPage(t, "descriptions.md")
+	page := readDocsPage(t, "reference/descriptions.md")
 	documented := documentedFields(page)
-	require.Empty(t, missingFrom(documented, fields), "these fields have no row in docs/descriptions.md")
-	require.Empty(t, missingFrom(fields, documented), "docs/descriptions.md has rows for fields that do not exist")
+	require.Empty(t, missingFrom(documented, fields), "these fields have no row in docs/reference/descriptions.md")
+	require.Empty(t, missingFrom(fields, documented), "docs/reference/descriptions.md has rows for fields that do not exist")
 
 	// The rows of other fields called port do not stand in for this one.
 	page = strings.Replace(page, "| `port` | `--compose-port", "| | `--compose-port", 1)
@@ -124,7 +124,7 @@ func TestReferenceDocumentsEveryField(t *testing.T) {
 }
 
 func TestTutorialDescriptionsAreAccepted(t *testing.T) {
-	blocks := strings.Split(readDocsPage(t, "systems.md"), "```yaml\n")[1:]
+	blocks := strings.Split(readDocsPage(t, "guide/systems.md"), "```yaml\n")[1:]
 	require.NotEmpty(t, blocks)
 	for _, block := range blocks {
 		text, _, _ := strings.Cut(block, "```")

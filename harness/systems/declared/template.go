@@ -22,7 +22,7 @@ type Text struct {
 }
 
 // templateFuncs holds the functions that are available in every template. Users' descriptions call them by name, and
-// docs/descriptions.md lists them, so they must not be renamed.
+// docs/reference/descriptions.md lists them, so they must not be renamed.
 var templateFuncs = template.FuncMap{
 	"quote":  strconv.Quote,
 	"json":   func(s string) string { return string(history.Text(s)) },

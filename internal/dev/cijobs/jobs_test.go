@@ -46,11 +46,11 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	workflow := yamlBlock(t, "ci.md", "GitHub Actions")
+	workflow := yamlBlock(t, "guide/ci.md", "GitHub Actions")
 	const summaryStep = "      - name: Write the job summary\n"
 	require.Contains(t, workflow, summaryStep)
-	withSim := strings.Replace(workflow, summaryStep, yamlBlock(t, "ci.md", "Simulate as well")+summaryStep, 1)
-	for _, text := range []string{workflow, withSim, yamlBlock(t, "campaigns.md", "Share the work")} {
+	withSim := strings.Replace(workflow, summaryStep, yamlBlock(t, "guide/ci.md", "Simulate as well")+summaryStep, 1)
+	for _, text := range []string{workflow, withSim, yamlBlock(t, "reference/campaigns.md", "Share the work")} {
 		out, err := lint(text)
 		require.NoError(t, err, out)
 	}
@@ -151,7 +151,7 @@ func (r *runner) github() outcome {
 			}
 		}
 	}
-	require.NoError(r.t, yaml.Unmarshal([]byte(yamlBlock(r.t, "ci.md", "GitHub Actions")), &workflow))
+	require.NoError(r.t, yaml.Unmarshal([]byte(yamlBlock(r.t, "guide/ci.md", "GitHub Actions")), &workflow))
 	r.setVariables(workflow.Env)
 	r.env["RUNNER_TEMP"] = r.temp
 	r.env["GITHUB_PATH"] = filepath.Join(r.temp, "path")
@@ -203,7 +203,7 @@ func (r *runner) gitlab() outcome {
 			Reports  struct{ JUnit string }
 		}
 	}
-	require.NoError(r.t, yaml.UnmarshalWithOptions([]byte(yamlBlock(r.t, "ci.md", "GitLab")), &jobs, yaml.Strict()))
+	require.NoError(r.t, yaml.UnmarshalWithOptions([]byte(yamlBlock(r.t, "guide/ci.md", "GitLab")), &jobs, yaml.Strict()))
 	job := jobs["senkei"]
 	goVersion := strings.TrimPrefix(job.Image, "golang:")
 	require.Contains(r.t, readFile(r.t, r.senkei, "go.mod"), "\ngo "+goVersion+".")

@@ -5,6 +5,6 @@
 // every order of the operations, says whether the history still keeps the promise. The verdict of the whole run must
 // agree.
 //
-// The specification follows the definitions in docs/correctness.md, docs/workloads.md and docs/transactions.md, and
+// The specification follows the definitions in docs/checking/correctness.md, docs/reference/workloads.md and docs/checking/transactions.md, and
 // calls no checker.
 package damage

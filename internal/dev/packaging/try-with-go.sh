@@ -17,7 +17,7 @@ snapshot=(git --git-dir "$work/senkei.git" --work-tree . -c user.name=Senkei -c 
 "${snapshot[@]}" add --all
 "${snapshot[@]}" commit -q -m "Copy the checkout"
 
-# The commands of docs/platforms.md. Git rewrites the URL to that copy.
+# The commands of docs/reference/platforms.md. Git rewrites the URL to that copy.
 mkdir "$work/module"
 (
 	cd "$work/module"

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// This file states which packages may import which. docs/architecture.md shows the same layers, and purity_test.go
+// This file states which packages may import which. docs/dev/architecture.md shows the same layers, and purity_test.go
 // lists the packages that must be deterministic.
 //
 // A pattern is the directory of a package, and "x/" stands for x and everything below it. A package belongs to the layer
@@ -88,7 +88,7 @@ func TestPackagesRespectTheProhibitions(t *testing.T) {
 }
 
 func TestTheMapNamesOnlyPathsThatExist(t *testing.T) {
-	page, err := os.ReadFile("docs/architecture.md")
+	page, err := os.ReadFile("docs/dev/architecture.md")
 	require.NoError(t, err)
 
 	paths := regexp.MustCompile("`(\\w+/[\\w/.*]+)`").FindAllStringSubmatch(string(page), -1)
@@ -96,6 +96,6 @@ func TestTheMapNamesOnlyPathsThatExist(t *testing.T) {
 	for _, path := range paths {
 		matches, err := filepath.Glob(strings.TrimSuffix(path[1], "/"))
 		require.NoError(t, err)
-		require.NotEmpty(t, matches, "docs/architecture.md names %s, which does not exist", path[1])
+		require.NotEmpty(t, matches, "docs/dev/architecture.md names %s, which does not exist", path[1])
 	}
 }

@@ -1,5 +1,5 @@
 // Package userfaults runs the external commands that a user lists in the description of a store (see
-// docs/descriptions.md). There are two kinds. Fault commands inject and heal user-defined faults, with any
+// docs/reference/descriptions.md). There are two kinds. Fault commands inject and heal user-defined faults, with any
 // runtime. Log commands fetch the logs of nodes that Senkei did not start.
 //
 // A user-defined fault may outlive Senkei, because it happens outside the run's containers and processes. So

@@ -1,5 +1,5 @@
 // Package kv is the client library of rpcstore, a replicated key-value store on net/rpc. The store has one bug left in
-// on purpose. The guide finds the bug and fixes it: see docs/go-client.md.
+// on purpose. The guide finds the bug and fixes it: see docs/guide/go-client.md.
 package kv
 
 import (

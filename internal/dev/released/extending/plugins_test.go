@@ -1,5 +1,5 @@
 // Package extending holds an example of each kind of plug-in, each in one file and one row of
-// the tables below. docs/extending.md shows them.
+// the tables below. docs/dev/extending.md shows them.
 package extending
 
 import (

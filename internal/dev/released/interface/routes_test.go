@@ -25,7 +25,7 @@ func (busy) Status() (replica.Status, bool) { return replica.Status{}, true }
 func (busy) ClientAddr(raft.ID) string      { return "" }
 func (busy) Refusal(raft.ID) string         { return "" }
 
-// routes are the requests that docs/api.md and the README showed, with their parameters and bodies.
+// routes are the requests that docs/raft/api.md and the README showed, with their parameters and bodies.
 const routes = `GET /kv/x?consistency=linearizable&forward=true
 GET /kv/x?consistency=lease
 GET /kv/x?consistency=stale
