@@ -177,17 +177,14 @@ func hasFlag(cmd *cobra.Command, name string) bool {
 }
 
 var (
-	pageLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	pageHeading = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	notAnchor   = regexp.MustCompile(`[^\p{L}\p{N}\p{M} _-]`)
-	pageFence   = regexp.MustCompile("(?ms)^```.*?^```")
+	pageLink  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	pageFence = regexp.MustCompile("(?ms)^```.*?^```")
 )
 
 // anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(page string) (all []string) {
 	for _, found := range pageHeading.FindAllStringSubmatch(pageFence.ReplaceAllString(page, ""), -1) {
-		text := pageLink.ReplaceAllString(strings.ReplaceAll(found[1], "[", ""), "")
-		all = append(all, strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(text), ""), " ", "-"))
+		all = append(all, anchorOf(found[2]))
 	}
 	return all
 }

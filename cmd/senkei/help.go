@@ -65,7 +65,12 @@ func completeHelp(cmd *cobra.Command, args []string, prefix string) ([]string, c
 
 // helpTopics returns the words that may follow "senkei help".
 func helpTopics(root *cobra.Command) []string {
-	pages := names(manualPages(root), func(r helpRow) string { return r.name })
+	var pages []string
+	for _, part := range manualParts {
+		for _, page := range manualPages(root, part.dir) {
+			pages = append(pages, page.name)
+		}
+	}
 	return slices.Concat([]string{"all"}, subcommandNames(root), pages, exampleSchedules())
 }
 
@@ -117,7 +122,10 @@ func printAllHelp(root *cobra.Command) {
 	}
 	w.table("About Senkei", commandRows(root, ""))
 	w.prose("For completion in your shell, see `senkei help completion`.")
-	w.table("Pages of the manual, for `senkei help PAGE`", manualPages(root))
+	w.prose("`senkei help PAGE` prints one of the following pages of the manual.")
+	for _, part := range manualParts {
+		w.table(part.title, manualPages(root, part.dir))
+	}
 	w.prose("Example schedules, for `senkei help FILE`:")
 	w.fill("  ", strings.Join(exampleSchedules(), ", "))
 }

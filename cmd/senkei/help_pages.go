@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,18 +21,75 @@ const (
 	scheduleDir = examplesDir + "/schedules"
 )
 
-// readPage returns a page of the manual or an example. The topic is its name, or a link as the pages write it.
+// manualParts lists the folders of the manual, in the order of "senkei help all". No two pages have the same name, so a
+// topic needs no folder.
+var manualParts = []struct{ dir, title string }{
+	{manualDir + "/guide", "The guide, in order"},
+	{manualDir + "/reference", "Reference"},
+	{manualDir + "/checking", "Checking histories"},
+	{manualDir + "/raft", "The reference store"},
+	{manualDir + "/dev", "Work on Senkei"},
+	{manualDir, "Other pages"},
+}
+
+// readPage returns a page of the manual or an example. The topic is its name, or a link as the pages write it. A link to
+// a heading, such as "descriptions#tls", yields only that section.
 func readPage(topic string) (text []byte, ok bool) {
-	topic, _, _ = strings.Cut(topic, "#")
-	for _, name := range []string{
-		path.Join(manualDir, topic+".md"), path.Join(manualDir, topic),
-		path.Join(scheduleDir, topic), path.Join(examplesDir, topic), topic,
-	} {
-		if text, err := module.Source.ReadFile(name); err == nil {
-			return text, true
+	topic, anchor, _ := strings.Cut(strings.TrimPrefix(topic, manualDir+"/"), "#")
+
+	dirs := []string{manualDir}
+	for _, part := range manualParts {
+		dirs = append(dirs, part.dir)
+	}
+	dirs = append(dirs, manualDir+"/course", "node/bugs", scheduleDir, examplesDir, ".")
+
+	for _, dir := range dirs {
+		for _, name := range []string{topic + ".md", topic, topic + "/README.md"} {
+			if text, err := module.Source.ReadFile(path.Join(dir, name)); err == nil {
+				return []byte(pageSection(string(text), anchor)), true
+			}
 		}
 	}
 	return nil, false
+}
+
+// pageSection returns the section of a Markdown page that has the given anchor, with its subsections. If there is none,
+// it returns the whole page.
+func pageSection(page, anchor string) string {
+	var section strings.Builder
+	level := 0 // of the section's heading, once it is found
+	isInCode := false
+	for line := range strings.Lines(page) {
+		if strings.HasPrefix(line, "```") {
+			isInCode = !isInCode
+		}
+
+		if heading := pageHeading.FindStringSubmatch(line); heading != nil && !isInCode {
+			marks, title := heading[1], heading[2]
+			if len(marks) <= level {
+				break
+			}
+			if level == 0 && anchor != "" && anchorOf(title) == anchor {
+				level = len(marks)
+			}
+		}
+
+		if level > 0 {
+			section.WriteString(line)
+		}
+	}
+	return cmp.Or(section.String(), page)
+}
+
+var (
+	pageHeading = regexp.MustCompile(`(?m)^(#+) (.*)$`)
+	// notAnchor matches the target of a link, and punctuation.
+	notAnchor = regexp.MustCompile(`\]\(\S+\)|[^\p{L}\p{N}\p{M} _-]`)
+)
+
+// anchorOf returns the anchor that GitHub generates for a heading.
+func anchorOf(title string) string {
+	return strings.ReplaceAll(notAnchor.ReplaceAllString(strings.ToLower(title), ""), " ", "-")
 }
 
 // pageTopic returns the argument of "senkei help" that prints a page. If a command has the same name, the page
@@ -42,10 +101,18 @@ func pageTopic(root *cobra.Command, page string) string {
 	return page
 }
 
-// manualPages returns the topic and the title of every page.
-func manualPages(root *cobra.Command) []helpRow {
+// manualPages returns the topic and the title of every page in dir, in the order in which the manual's index links them.
+func manualPages(root *cobra.Command, dir string) []helpRow {
+	index, _ := readPage("README")
+	position := func(file string) int {
+		link := strings.TrimPrefix(path.Join(dir, file), manualDir+"/")
+		return strings.Index(string(index), "]("+link+")")
+	}
+	files := embeddedFiles(dir, "*.md")
+	slices.SortStableFunc(files, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
+
 	var pages []helpRow
-	for _, file := range embeddedFiles(manualDir, "*.md") {
+	for _, file := range files {
 		text, _ := readPage(file)
 		heading, _, _ := strings.Cut(string(text), "\n")
 		pages = append(pages, helpRow{pageTopic(root, strings.TrimSuffix(file, ".md")), strings.TrimLeft(heading, "# ")})

@@ -69,14 +69,43 @@ func TestEveryHelpOpensWithExamplesThatParse(t *testing.T) {
 }
 
 func TestHelpPrintsEveryListedPage(t *testing.T) {
-	for _, page := range manualPages(newRoot()) {
-		_, stdout, _ := senkei("help", page.name)
-		require.True(t, strings.HasPrefix(stdout, "# "+page.summary), page.name)
+	var listed []string
+	for _, part := range manualParts {
+		for _, page := range manualPages(newRoot(), part.dir) {
+			require.NotContains(t, listed, page.name, "two pages have one name")
+			listed = append(listed, page.name)
+
+			_, stdout, _ := senkei("help", page.name)
+			require.True(t, strings.HasPrefix(stdout, "# "+page.summary), page.name)
+		}
 	}
-	for _, link := range []string{"failover.yaml", "../examples/schedules/failover.yaml", "docs/guide/hunt.md", "faults.md#x"} {
+
+	for _, link := range []string{"failover.yaml", "../examples/schedules/failover.yaml", "docs/guide/hunt.md", "faults.md#x", "course", "catalogue"} {
 		_, stdout, stderr := senkei("help", link)
 		require.NotEmpty(t, stdout, stderr)
 	}
+}
+
+func TestHelpFindsEveryPageByItsReleasedName(t *testing.T) {
+	const released = `README api architecture campaigns checker ci compatibility correctness descriptions diagnose
+		extending faults glossary go-client histories hunt-reference hunt library maelstrom performance
+		platforms reference-simulator replay-reference reports run-reference running schedules security
+		simulate-node simulate simulation-reference systems transactions workload-programs workloads`
+	for name := range strings.FieldsSeq(released) {
+		for _, topic := range []string{pageTopic(newRoot(), name), name + ".md", "docs/" + name + ".md"} {
+			_, stdout, stderr := senkei("help", topic)
+			require.True(t, strings.HasPrefix(stdout, "# "), "%s: %s", topic, stderr)
+		}
+	}
+}
+
+func TestHelpPrintsOnlyTheSectionThatALinkNames(t *testing.T) {
+	const section = "## Use `tls`, or not\n```yaml\n# a comment\n```\n### Keys\n"
+	const page = "# Title\n" + section + "## Next\n"
+
+	require.Equal(t, section, pageSection(page, "use-tls-or-not"))
+	require.Equal(t, page, pageSection(page, "a-comment"))
+	require.Equal(t, page, pageSection(page, ""))
 }
 
 func TestEveryNamedHelpTopicExists(t *testing.T) {
