@@ -37,7 +37,7 @@ const compactRequest = "compact"
 // knowsCompactions reports whether t.Compactions lists everything that can have compacted the store.
 func (t Test) knowsCompactions() bool {
 	mayCompact := func(d nemesis.Definition) bool { return !d.Maintenance || d.Name == compactRequest && !d.Momentary }
-	isOursAlone := t.Runtime != endpoints && len(t.Compose) == 0
+	isOursAlone := !t.traits().External && len(t.Compose) == 0
 	isComplete := !t.Ended.IsZero()
 	return t.CompactsOnRequest && isOursAlone && isComplete && !slices.ContainsFunc(t.Defined, mayCompact)
 }

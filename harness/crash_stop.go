@@ -10,6 +10,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/nodedata"
 	"senkei/internal/harness/promise"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -69,7 +70,7 @@ func (t Test) lastingKinds() (kinds []string) {
 
 // givenFiles returns the files that sys puts into the nodes' data directories, such as their configuration.
 func givenFiles(sys cluster.System) []string {
-	if giver, err := cluster.SystemAs[interface{ GivenFiles() []string }](sys); err == nil {
+	if giver, err := cluster.SystemAs[traits.FileGiver](sys); err == nil {
 		return giver.GivenFiles()
 	}
 	return nil
@@ -89,7 +90,7 @@ func (j *runJudge) crashStopHint(v checker.Verdict, faults []history.Span) []str
 	}
 
 	// Senkei sees no data folder of a cluster that it did not start.
-	wroteNothing := len(t.DisksUnused) > 0 || t.Runtime != endpoints && !nodedata.HasFiles(string(j.dir), t.GivenFiles)
+	wroteNothing := len(t.DisksUnused) > 0 || !t.traits().External && !nodedata.HasFiles(string(j.dir), t.GivenFiles)
 	if t.Crash != KeepsNothing && !wroteNothing {
 		return nil
 	}

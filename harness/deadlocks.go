@@ -11,6 +11,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/traits"
 )
 
 // This file looks for a deadlocked node where no request would show it. A client library that finds the leader by itself
@@ -28,12 +29,6 @@ const (
 	lockWaitsNamed = 3
 )
 
-// stackReader is a cluster that can show its nodes' goroutines without disturbing them.
-type stackReader interface {
-	// Stacks returns a Go traceback for each running program of a node.
-	Stacks(history.NodeID) []string
-}
-
 // lockWait is a goroutine that waits for a mutex.
 type lockWait struct {
 	program   int // the position among the node's programs
@@ -44,7 +39,7 @@ type lockWait struct {
 // checkForDeadlocks notes each node on which some goroutine waits for a lock from now until the deadline. If none waits,
 // it returns at once.
 func (r *run) checkForDeadlocks(ctx context.Context, deadline time.Duration) error {
-	reader, err := cluster.As[stackReader](r.cluster)
+	reader, err := cluster.As[traits.StackReader](r.cluster)
 	if err != nil || r.test.Direct || r.poller.leaders || r.hasDownNodes() {
 		return nil
 	}

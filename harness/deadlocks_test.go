@@ -11,6 +11,7 @@ import (
 	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -27,7 +28,7 @@ func (s *libraryStore) Start(context.Context, cluster.System, history.Object, []
 		cluster.Cluster
 		cluster.Killer
 		cluster.Inspector
-		stackReader
+		traits.StackReader
 	}{s.fake, s.fake, s.fake, s}, nil
 }
 

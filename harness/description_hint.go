@@ -8,6 +8,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/harness/traits"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
@@ -34,7 +35,7 @@ func (t Test) checkCommand() string {
 	}
 
 	// A mistake, such as a wrong address, may show on only one runtime.
-	if slices.Contains([]string{"docker", "local", Virtual}, t.Runtime) {
+	if t.traits().StartsDescribedStores {
 		command = command.Flag("runtime", cmdline.RuntimeName(t.Runtime))
 	}
 	return command.String()
@@ -53,7 +54,7 @@ func isViolatedWithoutFaults(v checker.Verdict, faults []history.Span) bool {
 
 // peerListsDiffer reports whether the runtime has given the nodes of c different addresses for the same node.
 func peerListsDiffer(c cluster.Cluster) bool {
-	lists, err := cluster.As[interface{ PeerListsDiffer() bool }](c)
+	lists, err := cluster.As[traits.PeerListReporter](c)
 	return err == nil && lists.PeerListsDiffer()
 }
 

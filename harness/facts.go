@@ -111,7 +111,7 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) 
 		f.Sentences = append(f.Sentences, chosen)
 		f.Brief = append(f.Brief, chosen)
 	}
-	if !t.Began.IsZero() && !t.onVirtualTime() {
+	if !t.Began.IsZero() && !t.traits().SimulatesPrograms() {
 		f.Notes = append(f.Notes, "The run's clock read zero at "+t.Began.UTC().Format("2006-01-02 15:04:05.000 UTC."))
 	}
 	if t.Commit != "" {

@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/traits"
 	"senkei/workloads"
 )
 
@@ -101,7 +102,7 @@ func (r *run) awaitService(ctx context.Context, deadline time.Duration) error {
 // A simulated run normally skips these reads, because the simulator inspects the replicas directly. It does
 // them only if the store's guarantees allow replicas to lag.
 func (r *run) readFromEachNode(ctx context.Context) error {
-	if r.test.Runtime == Simulated && !r.test.guarantees().MayLag() {
+	if r.test.traits().ChecksInvariants && !r.test.guarantees().MayLag() {
 		return nil
 	}
 	nodes := r.clientNodes
@@ -140,7 +141,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 	deadline += finalReadsMargin
 
 	// From here on, a request that gets no answer can accuse the store.
-	if clients, err := cluster.As[interface{ UseFullTimeout() }](r.cluster); err == nil {
+	if clients, err := cluster.As[traits.TimeoutExtender](r.cluster); err == nil {
 		clients.UseFullTimeout()
 	}
 

@@ -20,7 +20,7 @@ import (
 var ErrDiskFull = errors.New("the disk is full, so the run was ended")
 
 // hostsNodes reports whether the nodes keep their data on this machine.
-func (t Test) hostsNodes() bool { return t.mustRecover() && t.Runtime != endpoints }
+func (t Test) hostsNodes() bool { return t.mustRecover() && !t.traits().External }
 
 // checkFreeSpace sets Test.FullDisk if the temporary directory, which holds the nodes' data, is full.
 func (r *run) checkFreeSpace() {

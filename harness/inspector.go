@@ -28,7 +28,7 @@ const (
 // probeInterval returns the interval between probes of an active fault. On virtual time, nothing but Senkei can end a
 // fault, so the probes at its injection and healing are enough.
 func (t Test) probeInterval() time.Duration {
-	if t.onVirtualTime() {
+	if t.traits().SimulatesPrograms() {
 		return 48 * time.Hour // longer than any run
 	}
 	return inspectInterval

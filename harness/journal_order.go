@@ -3,11 +3,11 @@ package harness
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"senkei/harness/cluster"
 	"senkei/internal/check/diskloss"
 	"senkei/internal/check/signature"
+	"senkei/internal/harness/traits"
 )
 
 // This file decides whether a failure needs a power cut that the journals of ext4 and XFS prevent.
@@ -30,12 +30,9 @@ func CheckDiskModel(model string) error {
 	return nil
 }
 
-// journalKeeper is a cluster whose power cuts can keep a journal's order.
-type journalKeeper interface{ KeepJournalOrder(from time.Duration) }
-
 // applyDiskModel gives c the disks that t asks for. Other clusters have no power cuts, or always keep the order.
 func (t Test) applyDiskModel(c cluster.Cluster) {
-	if disks, err := cluster.As[journalKeeper](c); err == nil && t.Disk == JournalDisk {
+	if disks, err := cluster.As[traits.JournalKeeper](c); err == nil && t.Disk == JournalDisk {
 		disks.KeepJournalOrder(0)
 	}
 }

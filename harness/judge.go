@@ -125,7 +125,7 @@ type runJudge struct {
 // needsWholeHistory reports whether a long history must be held in memory instead of being streamed. The
 // message trace of a simulated run needs all operations.
 func (j *runJudge) needsWholeHistory() bool {
-	if j.Limits.Orders || j.Checks != nil || j.test.Runtime == Simulated {
+	if j.Limits.Orders || j.Checks != nil || j.test.traits().InProcess {
 		return true
 	}
 	return judge.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, judge.NeedsWhole)
@@ -157,7 +157,7 @@ func (j *runJudge) check(
 	if t.HasOnlyProgram() {
 		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
 	}
-	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Runtime == Simulated, time.Duration(t.StartUp)
+	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.traits().InProcess, time.Duration(t.StartUp)
 	for _, d := range t.Recovery.Downtimes {
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
 	}

@@ -52,7 +52,7 @@ func collectAssertions(
 	if err != nil || !t.Logs.Assertions {
 		return c, func() error { return nil }, nil
 	}
-	collector, err := assertions.Start(ctx, c, source, dir.files(), t.Runtime == endpoints)
+	collector, err := assertions.Start(ctx, c, source, dir.files(), t.traits().External)
 	if err != nil {
 		return nil, nil, errors.Join(err, c.Close())
 	}

@@ -78,7 +78,7 @@ const surgeRate = 1000
 
 // surge returns the factor by which a burst raises Test.Rate. A real store is never given more than the user asked for.
 func (t Test) surge() float64 {
-	if !t.onVirtualTime() || t.Rate == 0 {
+	if !t.traits().SimulatesPrograms() || t.Rate == 0 {
 		return 1
 	}
 	return max(1, surgeRate/t.Rate)
@@ -148,7 +148,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	// On a busy machine the fault schedule can fall behind, so that some kinds of fault are still untested when
 	// the time is up. Keep the workload running until they have been tested.
 	faultsTested := func() bool {
-		return r.test.Runtime == Simulated || r.test.owesNoKindOfFault() || !r.injector.Owes(r.test.Nemesis)
+		return r.test.traits().InProcess || r.test.owesNoKindOfFault() || !r.injector.Owes(r.test.Nemesis)
 	}
 	return 0, r.drive(ctx, phaseDriving, r.cluster.Now()+healTimeout, faultsTested)
 }

@@ -4,15 +4,13 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/check/diskloss"
 	"senkei/internal/harness/rundir"
+	"senkei/internal/harness/traits"
 )
-
-// powerCutReporter is a cluster that knows what its power cuts took.
-type powerCutReporter interface{ PowerCuts() []diskloss.Cut }
 
 // savePowerCuts writes power-cuts.jsonl, if a node lost power.
 func savePowerCuts(c cluster.Cluster, dir Dir) error {
 	var cuts []diskloss.Cut
-	if reporter, err := cluster.As[powerCutReporter](c); err == nil {
+	if reporter, err := cluster.As[traits.PowerCutReporter](c); err == nil {
 		cuts = reporter.PowerCuts()
 	}
 	if len(cuts) == 0 {

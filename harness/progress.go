@@ -181,7 +181,7 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 		if now >= p.next { // the checker runs in real time, so its findings must not move a simulation's timers
 			p.next = now + progressEvery
 		}
-		if !p.run.test.onVirtualTime() { // there, the check at the end comes soon enough
+		if !p.run.test.traits().SimulatesPrograms() { // there, the check at the end comes soon enough
 			p.run.checkFreeSpace()
 		}
 		p.show(p.snapshot(now, noticed))

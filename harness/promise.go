@@ -105,7 +105,7 @@ func (t Test) promiseFor(p checker.Property) promise.Promise {
 	if level := t.level(); promise.IsTransactional(p) && level != "" {
 		ignoresTime = !level.Implies(isolation.StrongSnapshotIsolation)
 	}
-	if pr.MayLag() || ignoresTime && t.Runtime != Simulated && t.Runtime != Maelstrom {
+	if pr.MayLag() || ignoresTime && t.mustRecover() {
 		pr.Lag = t.RecoveryTime()
 	}
 	return pr

@@ -250,7 +250,7 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 		}
 		return asProperty(expect.Crossed{
 			Applied: applied, Nodes: r.Test.Nodes, Object: r.Workload.Object, Helpers: r.Test.Helpers,
-			InContainers: r.Test.Runtime == "docker", Repeated: r.Test.Repeated,
+			InContainers: r.Test.traits().Containers, Repeated: r.Test.Repeated,
 		})
 	}
 }
@@ -274,7 +274,7 @@ const brokenInvariant checker.Kind = "broken-invariant"
 // invariants returns a property that is violated if the simulator found a broken Raft invariant. It applies
 // only to simulated runs, where the nodes' internal state is checked independently of the history.
 func invariants(r Recorded) (checker.Property, error) {
-	if r.Test.Runtime != Simulated {
+	if !r.Test.traits().ChecksInvariants {
 		return nil, nil
 	}
 	rule := r.Test.brokenRule()
@@ -306,7 +306,7 @@ func invariants(r Recorded) (checker.Property, error) {
 // excusedNodes. A panic that a server recovered from gets a warning.
 func noCrashes(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
-		if r.Test.Runtime == Simulated { // the simulator detects crashes itself
+		if r.Test.traits().ChecksInvariants { // the simulator detects crashes itself
 			return nil, nil
 		}
 		applied, err := r.applied(kinds)
@@ -350,7 +350,7 @@ func (r Recorded) checkNoCrashes(excused map[history.NodeID]bool, allowed nodelo
 // haltCheck returns the check for whether killing or pausing a node really worked. The node must not have
 // answered any request while it was supposed to be down or paused. For a simulated run, the check does nothing.
 func (r Recorded) haltCheck(applied nemesis.Schedule) runcheck.Halts {
-	if r.Test.Runtime == Simulated {
+	if r.Test.traits().InProcess {
 		return runcheck.Halts{}
 	}
 	return runcheck.Halts{Applied: applied, Nodes: r.Test.Nodes, ClientsPinned: r.Test.Direct}
@@ -372,7 +372,7 @@ func haltsHeld(kinds nemesis.Table) RunProperty {
 // unknownOutcomesWarning returns a check that warns if many operations had an unknown outcome even before the
 // first fault began.
 func unknownOutcomesWarning(r Recorded) (checker.Property, error) {
-	if r.Test.Runtime == Simulated {
+	if r.Test.traits().InProcess {
 		return nil, nil
 	}
 	return asProperty(runcheck.Unknowns{OpTimeout: time.Duration(r.Test.OpTimeout)})

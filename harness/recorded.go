@@ -47,7 +47,7 @@ func (r Recorded) observations() ([]expect.Observation, error) {
 
 // pollsShowingStalls returns the polls whose gaps show when Senkei itself was stalled. On virtual time it never is.
 func (r Recorded) pollsShowingStalls() ([]expect.Observation, error) {
-	if r.Test.onVirtualTime() {
+	if r.Test.traits().SimulatesPrograms() {
 		return nil, nil
 	}
 	return r.observations()

@@ -79,7 +79,7 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 // virtual time, their gap counts as conclusive if it is about all nodes.
 func (t Test) gaps() recovery.Gaps {
 	gaps := slices.Clone(t.Recovery.Gaps)
-	if t.FileSizes == nil && t.onVirtualTime() {
+	if t.FileSizes == nil && t.traits().SimulatesPrograms() {
 		for i, g := range gaps {
 			isAboutAll := len(g.Nodes) == 0 || len(g.Nodes) >= len(t.survivingClientNodes())
 			gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Silent
@@ -111,7 +111,7 @@ func (r Recorded) doubtAboutGaps() string {
 	if !isBuiltIn(r.Workload) {
 		return ownWorkloadDoubt
 	}
-	if t.Runtime == endpoints {
+	if t.traits().External {
 		return endpointsDoubt
 	}
 	return ""
@@ -149,7 +149,7 @@ func (r Recorded) doubtAboutSilence() string {
 	if doubt := t.doubtAboutFaults(); doubt != "" {
 		return doubt
 	}
-	if t.Runtime == endpoints {
+	if t.traits().External {
 		return endpointsDoubt
 	}
 	for _, d := range t.Recovery.Down {

@@ -36,7 +36,7 @@ const (
 func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 	return recovery.NewBaseline(recovery.Clients{
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
-		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.onVirtualTime(),
+		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.traits().SimulatesPrograms(),
 	})
 }
 
@@ -89,7 +89,7 @@ func (r *run) soakTime() time.Duration {
 	faults := r.injector.Attempted()
 	restarts := func(s nemesis.Step) bool { return slices.Contains(s.Fault.Needs(), cluster.CanKill) }
 	switch {
-	case r.test.onVirtualTime() && len(faults) > 0:
+	case r.test.traits().SimulatesPrograms() && len(faults) > 0:
 		// The other half of the time to recover is left for a store that stumbles just then.
 		return max(soakTimeMin, min(r.test.RecoveryTime()/2, soakTimeMax))
 	case r.inspector != nil && slices.ContainsFunc(faults, restarts):

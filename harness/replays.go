@@ -95,11 +95,11 @@ func (d Dir) WriteReplays(r Replays) error { return WriteJSON(d.files().Replays(
 // This is the likeliest way to reproduce a violation. Reusing the seed would not be enough, because the
 // timing of real nodes differs from run to run.
 func (d Dir) replayCommand(t Test, v checker.Verdict) string {
-	repeatsExactly := t.Runtime == Simulated && t.Replay != ""
-	if t.Runtime == Maelstrom || repeatsExactly {
+	repeatsExactly := t.traits().InProcess && t.Replay != ""
+	if t.traits().NoReplay || repeatsExactly {
 		return ""
 	}
-	if v.Status == checker.Invalid || v.Status == checker.Unknown && t.Runtime == Virtual {
+	if v.Status == checker.Invalid || v.Status == checker.Unknown && t.traits().SimulatesPrograms() {
 		return cmdline.Senkei("replay", d).String()
 	}
 	return ""

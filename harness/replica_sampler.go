@@ -12,6 +12,7 @@ import (
 	"senkei/history"
 	"senkei/internal/check/replicas"
 	"senkei/internal/harness/rundir"
+	"senkei/internal/harness/traits"
 )
 
 // This file asks the replicas for their index and hash during a run. replica_check.go judges the answers.
@@ -62,7 +63,7 @@ func newReplicaSampler(t Test, c cluster.Cluster, dir Dir) *replicaSampler {
 		cluster: c, reader: reader, path: dir.files().Replicas(), comparison: t.newComparison(),
 		pause: sampleEvery, pauseMin: sampleEvery,
 	}
-	if t.onVirtualTime() {
+	if t.traits().SimulatesPrograms() {
 		s.pauseMin = virtualSampleEvery
 	}
 	return s
@@ -75,7 +76,7 @@ func hasReplicaState(sys cluster.System) bool {
 }
 
 func replicasAgreeOnlyAtRest(sys cluster.System) bool {
-	view, err := cluster.SystemAs[interface{ ReplicasAgreeOnlyAtRest() bool }](sys)
+	view, err := cluster.SystemAs[traits.ReplicaSettler](sys)
 	return err == nil && view.ReplicasAgreeOnlyAtRest()
 }
 
@@ -185,7 +186,7 @@ func (r *run) compareReplicas(ctx context.Context) error {
 	if err := r.drive(ctx, phaseComparing, began+convergenceTimeout, compared); err != nil {
 		return err
 	}
-	if r.test.onVirtualTime() && len(c.Nodes) > 1 && !s.refused && !c.Violated() {
+	if r.test.traits().SimulatesPrograms() && len(c.Nodes) > 1 && !s.refused && !c.Violated() {
 		if err := r.writeLastEntries(ctx); err != nil {
 			return err
 		}

@@ -100,7 +100,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 // buildReport collects the content of a run's report, except for the leadership periods, the restarts and the trace.
 func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 	attached := t.Unquoted
-	if plan := dir.planPath(); t.Runtime == Simulated && plan != "" {
+	if plan := dir.planPath(); t.traits().InProcess && plan != "" {
 		t.Replay = cmdline.Senkei("replay", plan).String()
 		if text, err := os.ReadFile(plan); err == nil && len(text) <= quotedMax {
 			t.Files = map[string]string{plan: string(text)}
@@ -166,7 +166,7 @@ func (d Dir) storeVersion(t Test) string {
 // core.Culprit, the operation that exposed the violation. It returns nil if core is nil or the run has no
 // wall-clock times.
 func (d Dir) logExcerpt(t Test, core *checker.Core) []string {
-	if t.onVirtualTime() && core != nil {
+	if t.traits().SimulatesPrograms() && core != nil {
 		return nodelog.Merged(d.files(), core.Culprit.End)
 	}
 	if core == nil || t.Began.IsZero() {

@@ -6,20 +6,15 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/harness/traits"
 )
 
 // ErrRuntimeFailed means that [Run] ended early because a part of the runtime broke, such as the relay to Docker's
 // containers. The nodes may have seemed silent only for that reason.
 var ErrRuntimeFailed = errors.New("a part of Senkei failed, which says nothing about the store")
 
-// A fallibleRuntime is a cluster that has parts of its own beside the nodes.
-type fallibleRuntime interface {
-	// RuntimeFailure returns the first failure of such a part, or nil. It does not block, and also works after Close.
-	RuntimeFailure() error
-}
-
 // runtimeWatcher is a loop.Task that ends the run when its runtime fails.
-type runtimeWatcher struct{ runtime fallibleRuntime }
+type runtimeWatcher struct{ runtime traits.FailureReporter }
 
 func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
 	if w.runtime.RuntimeFailure() != nil {
@@ -31,7 +26,7 @@ func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
 // recordRuntimeFailure sets Test.RuntimeFailure after the cluster's release. It takes the error with which the phases
 // ended, and returns that of the run.
 func (r *run) recordRuntimeFailure(phasesErr error) error {
-	runtime, err := cluster.As[fallibleRuntime](r.cluster)
+	runtime, err := cluster.As[traits.FailureReporter](r.cluster)
 	if err != nil {
 		return phasesErr
 	}

@@ -13,6 +13,7 @@ import (
 	"senkei/history"
 	"senkei/internal/check/facts"
 	"senkei/internal/harness/recovery"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -20,9 +21,6 @@ import (
 // Maelstrom is the Test.Runtime of runs whose nodes speak Maelstrom's protocol. Such runs have their own set of
 // workloads.
 const Maelstrom = "maelstrom"
-
-// endpoints is the Test.Runtime of runs on a cluster that Senkei did not start.
-const endpoints = "endpoints"
 
 // Test is the content of test.json: a run's parameters and how the run ended. Run writes the file when it
 // starts, and again with the outcome when it ends. Judge reads it back, so a run can be checked again at any
@@ -292,7 +290,7 @@ func (t Test) Validate() error { return cmp.Or(t.options().Validate(), CheckDisk
 // endedEarly reports whether the clients may have stopped before Test.Time, as after an interrupt.
 func (t Test) endedEarly() bool {
 	isShortSince := func(start time.Time) bool {
-		isRealTime := t.Runtime != Simulated && !t.onVirtualTime()
+		isRealTime := !t.traits().VirtualClock
 		return isRealTime && !start.IsZero() && t.Ended.Sub(start) < time.Duration(t.Time)
 	}
 
@@ -302,13 +300,12 @@ func (t Test) endedEarly() bool {
 	return wasStopped || isShortSince(t.Started)
 }
 
-// onVirtualTime reports whether real programs run on a virtual clock. Waiting is then free, every request costs CPU
-// time, and nothing outside the run can stall or disturb it.
-func (t Test) onVirtualTime() bool { return t.Runtime == Virtual }
+// traits returns the traits of the test's runtime.
+func (t Test) traits() traits.Runtime { return traits.Of(t.Runtime) }
 
 // mustRecover reports whether the rule of package recovery applies. The simulator of plans and Maelstrom's workloads
 // have their own rules for liveness.
-func (t Test) mustRecover() bool { return t.Runtime != Simulated && t.Runtime != Maelstrom }
+func (t Test) mustRecover() bool { return !t.traits().OwnLivenessRule }
 
 // followsStore reports whether the store sets the tempo of the run, and the clients adapt to the faults.
 func (t Test) followsStore() bool {
@@ -318,7 +315,7 @@ func (t Test) followsStore() bool {
 // owesNoKindOfFault reports whether the run is a test even if some of its faults do not happen, or meet no operation.
 // The faults of the profile "mixed" compete for their targets, and other seeds make up for those that lose.
 func (t Test) owesNoKindOfFault() bool {
-	return t.onVirtualTime() && t.Profile == nemesis.MixedProfile
+	return t.traits().SimulatesPrograms() && t.Profile == nemesis.MixedProfile
 }
 
 // RecoveryTime returns how long the store may take to serve once no fault is in force.

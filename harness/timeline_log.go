@@ -16,24 +16,20 @@ import (
 	"senkei/internal/check/judge"
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/timeline"
+	"senkei/internal/harness/traits"
 )
 
 // This file fills timeline.log.
 
-// logTimer is a cluster whose logs are copied only at the end, and that knows when each reached which size.
-type logTimer interface {
-	LogTimes(ctx context.Context, n history.NodeID, note func(size int64, at time.Time)) error
-}
-
 // markLogTimes notes when the logs of real nodes grow, until stop is called.
 func markLogTimes(t Test, c cluster.Cluster, dir Dir) (stop func()) {
-	if t.Runtime == Simulated || t.onVirtualTime() {
+	if t.traits().VirtualClock {
 		return func() {}
 	}
 	marker := nodelog.StartMarker(dir.files(), func() time.Duration { return time.Since(t.Began) })
 	return func() {
 		defer marker.Close()
-		timer, err := cluster.As[logTimer](c)
+		timer, err := cluster.As[traits.LogTimer](c)
 		if err != nil {
 			return
 		}

@@ -16,7 +16,7 @@ import (
 // The disks are examined at the end of the run, because a node may create its files as late as its first write.
 func (r *run) noteUnusedDisks() {
 	disks, err := cluster.As[cluster.DiskTester](r.cluster)
-	if err != nil || r.test.Runtime == Simulated {
+	if err != nil || r.test.traits().InProcess {
 		return
 	}
 	applied := r.injector.Applied()

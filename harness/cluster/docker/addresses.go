@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/harness/compose/services"
+	"senkei/internal/harness/traits"
 )
 
 // This file makes the nodes of a compose file swap their IP addresses. Docker frees the address of a container that
@@ -31,7 +32,7 @@ func checkAddressSwaps(sys cluster.System) error {
 		return errors.New("fewer than two nodes are without an ipv4_address")
 	}
 
-	announcer, err := cluster.SystemAs[interface{ AnnouncesAddresses() bool }](sys)
+	announcer, err := cluster.SystemAs[traits.AddressAnnouncer](sys)
 	if err == nil && announcer.AnnouncesAddresses() {
 		return errors.New("the description tells the nodes each other's IP addresses, with {{.Announced}}")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"senkei/harness/cluster/live"
+	"senkei/internal/harness/traits"
 )
 
 // This file notices when Senkei's own containers fail. They are not restarted: a new net container would have another
@@ -17,6 +18,8 @@ import (
 
 // relayTimeout limits the wait for the relay's answer to a dial. It is much longer than the relay's own timeout.
 const relayTimeout = 20 * time.Second
+
+var _ traits.FailureReporter = (*Cluster)(nil)
 
 // RuntimeFailure returns the first failure of the relay or of an agent, or nil. It does not block, and also works after
 // Close. An agent's failure is noticed when its node is inspected.

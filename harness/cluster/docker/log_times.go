@@ -10,7 +10,10 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
+
+var _ traits.LogTimer = (*Cluster)(nil)
 
 // LogTimes calls note for each message in the output of [Cluster.Log], with the offset of its end and the daemon's time.
 func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(size int64, at time.Time)) error {

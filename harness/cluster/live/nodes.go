@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster/internal/errmark"
 	"senkei/history"
 	"senkei/internal/base/logline"
+	"senkei/internal/harness/traits"
 )
 
 // This file holds helpers that let a runtime act on several nodes at once and wait for them. To bring a
@@ -97,9 +98,7 @@ func StartInOrder[N any](
 	start func(context.Context, N) error,
 ) error {
 	ctx = withFirstStart(ctx)
-	ordered, err := cluster.SystemAs[interface {
-		StartOrder([]history.NodeID) [][]history.NodeID
-	}](sys)
+	ordered, err := cluster.SystemAs[traits.StartOrderer](sys)
 	if err != nil {
 		return Start(ctx, ids, nodes, start)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"senkei/internal/check/diskloss"
+	"senkei/internal/harness/traits"
 )
 
 // maxPowerCuts is the number of power cuts that a cluster remembers. Beyond it, the oldest are dropped.
@@ -23,6 +24,8 @@ type powerCutLog struct {
 	hasJournal  bool
 	journalFrom time.Duration
 }
+
+var _ traits.JournalKeeper = diskCluster{}
 
 // KeepJournalOrder makes the power cuts from the given time on keep the order of a journal. It must be called before the
 // first fault.
@@ -52,6 +55,8 @@ func (d diskCluster) discardUnsynced(cut diskloss.Cut) error {
 	d.log.cuts = append(d.log.cuts, cut)
 	return nil
 }
+
+var _ traits.PowerCutReporter = diskCluster{}
 
 // PowerCuts returns the power cuts so far, by time and node.
 func (d diskCluster) PowerCuts() []diskloss.Cut {

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/internal/harness/traits"
 )
 
 // Shell is the part of a cluster that all real runtimes share. It keeps the run's clock, and runs client
@@ -110,6 +111,8 @@ func (s *Shell) Invoke(p history.Process, n history.NodeID, in history.Input) {
 	delete(s.fallbacks, p)
 }
 
+var _ traits.TimeoutExtender = (*Shell)(nil)
+
 // UseFullTimeout makes all further operations wait for the whole timeout. Until then, some clients give up early. It must
 // be called from the goroutine that calls Invoke.
 func (s *Shell) UseFullTimeout() { s.usesFullTimeout = true }
@@ -197,6 +200,8 @@ func (s *Shell) deliver(e queuedCompletion) cluster.Completion {
 	}
 	return e.Completion
 }
+
+var _ traits.ExchangeRecorder = (*Shell)(nil)
 
 // LastExchanges returns the raw requests and replies of the operation that [Shell.Await] returned last. It must be
 // called from the goroutine that calls Await.

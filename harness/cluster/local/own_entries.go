@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // An addressWatch notices when a node tells its peers an address on which it really listens.
@@ -72,6 +73,8 @@ func (c *Cluster) exposedLinks() directConnections {
 	}
 	return exposed
 }
+
+var _ traits.PeerListReporter = (*Cluster)(nil)
 
 // PeerListsDiffer reports whether the nodes were given different addresses for the same node. They were if a node
 // listens on its own entry in the list of peers, where the others have the address of its proxy.

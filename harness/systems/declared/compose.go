@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // Compose is the compose section of a description. It names a Docker Compose file whose services are the
@@ -45,6 +46,8 @@ func (d *Description) checkCompose() error {
 	}
 	return nil
 }
+
+var _ traits.AddressAnnouncer = (*System)(nil)
 
 // AnnouncesAddresses reports whether a request tells a node the address of another, with {{.Announced}}. In containers
 // that is an IP address, so the store is not to blame if it cannot follow a node to another one.

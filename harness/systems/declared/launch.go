@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/internal/harness/traits"
 )
 
 // This file turns a description's processes section into the cluster.Launch of a node: what to run, with
@@ -83,6 +84,8 @@ func (d *Description) standing(e cluster.Endpoint) standing {
 	}
 	return standing{e: e, folder: d.folder, roles: d.clusterRoles()}
 }
+
+var _ traits.FileGiver = (*System)(nil)
 
 // GivenFiles returns the paths of the files that the description puts into the nodes' data directories.
 func (s *System) GivenFiles() (paths []string) {

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // Replicas describes how to ask a node for its state. The zero value asks nothing.
@@ -47,6 +48,8 @@ func (d *Description) checkReplicas() error {
 
 // HasReplicaState reports whether the description has a replicas section.
 func (s *System) HasReplicaState() bool { return s.d.hasReplicas() }
+
+var _ traits.ReplicaSettler = (*System)(nil)
 
 // ReplicasAgreeOnlyAtRest reports whether the hashes of correct replicas may differ for a while.
 func (s *System) ReplicasAgreeOnlyAtRest() bool {

@@ -5,9 +5,12 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // This file orders the first start of the nodes, by the description's "start" and its roles' "after".
+
+var _ traits.StartOrderer = (*System)(nil)
 
 // StartOrder divides the nodes into stages. A stage is started once the nodes of the one before it are ready. The order
 // that "start" gives holds within each role, and a role begins after the last stage of the roles that it needs.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"senkei/internal/harness/traits"
 )
 
 // This file lets a description follow the version of its programs. The caller finds the versions, and passes them in
@@ -160,6 +162,8 @@ func (d *Description) Lacks(name, value string, versions map[string]string) bool
 		return version != nil && !isMet
 	})
 }
+
+var _ traits.VersionWarner = (*System)(nil)
 
 // VersionWarnings returns a sentence for each setting that a process ignores, or may ignore, because of its version. It
 // includes the settings that no version would get, and that are accepted only for the sake of older descriptions.

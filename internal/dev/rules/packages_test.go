@@ -89,3 +89,28 @@ func TestOnlyOnePackageParsesYAML(t *testing.T) {
 		})
 	}
 }
+
+func TestTheHarnessComparesNoNameOfARuntime(t *testing.T) {
+	isRuntime := func(e ast.Expr) bool {
+		field, ok := e.(*ast.SelectorExpr)
+		return ok && field.Sel.Name == "Runtime"
+	}
+
+	for _, s := range sources(t) {
+		if !underAny(s.dir, []string{"harness", "harness/loop", "harness/expect"}) {
+			continue
+		}
+		for n := range ast.Preorder(s.file) {
+			var operands []ast.Expr
+			switch n := n.(type) {
+			case *ast.BinaryExpr:
+				operands = []ast.Expr{n.X, n.Y}
+			case *ast.SwitchStmt:
+				operands = []ast.Expr{n.Tag}
+			}
+			if slices.ContainsFunc(operands, isRuntime) {
+				t.Errorf("%s: ask for a trait instead; see internal/harness/traits", s.set.Position(n.Pos()))
+			}
+		}
+	}
+}

@@ -2,7 +2,12 @@
 
 package main
 
-import "senkei/history"
+import (
+	"senkei/history"
+	"senkei/internal/harness/traits"
+)
+
+var _ traits.StackReader = (*simulatedCluster)(nil)
 
 // Stacks returns the traceback of all goroutines for each program of a node, or nothing if one of them is not running.
 // The harness looks for deadlocks in them.

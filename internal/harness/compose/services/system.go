@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // Choice holds the user's settings for the [Layout] of a compose project. Every field is optional. If Nodes
@@ -237,6 +238,8 @@ func (s System) Services() *Layout { return s.Layout }
 
 // Unwrap returns the system that provides the clients.
 func (s System) Unwrap() cluster.System { return s.System }
+
+var _ traits.VersionWarner = System{}
 
 // VersionWarnings hides those of the wrapped system. They are about its processes, which the services replace.
 func (System) VersionWarnings() []string { return nil }

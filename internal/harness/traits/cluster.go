@@ -1,0 +1,45 @@
+package traits
+
+import (
+	"context"
+	"time"
+
+	"senkei/history"
+	"senkei/internal/base/exchange"
+	"senkei/internal/check/diskloss"
+)
+
+// ExchangeRecorder is a cluster whose clients send real requests.
+type ExchangeRecorder interface {
+	// LastExchanges returns the raw requests and replies of the operation that completed last.
+	LastExchanges() exchange.List
+}
+
+// TimeoutExtender is a cluster in which some clients give up early, until they are told to wait for the whole timeout.
+type TimeoutExtender interface{ UseFullTimeout() }
+
+// PeerListReporter is a cluster whose nodes may have been given different addresses for the same node.
+type PeerListReporter interface{ PeerListsDiffer() bool }
+
+// StackReader is a cluster that can show its nodes' goroutines without disturbing them.
+type StackReader interface {
+	// Stacks returns a Go traceback for each running program of a node.
+	Stacks(history.NodeID) []string
+}
+
+// JournalKeeper is a cluster whose power cuts can keep a journal's order.
+type JournalKeeper interface{ KeepJournalOrder(from time.Duration) }
+
+// PowerCutReporter is a cluster that knows what its power cuts took.
+type PowerCutReporter interface{ PowerCuts() []diskloss.Cut }
+
+// FailureReporter is a cluster that has parts of its own beside the nodes.
+type FailureReporter interface {
+	// RuntimeFailure returns the first failure of such a part, or nil. It does not block, and also works after Close.
+	RuntimeFailure() error
+}
+
+// LogTimer is a cluster whose logs are copied only at the end, and that knows when each reached which size.
+type LogTimer interface {
+	LogTimes(ctx context.Context, n history.NodeID, note func(size int64, at time.Time)) error
+}

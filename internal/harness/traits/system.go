@@ -1,0 +1,20 @@
+package traits
+
+import "senkei/history"
+
+// VersionWarner is a system whose programs may ignore some of their settings, because of their versions.
+type VersionWarner interface{ VersionWarnings() []string }
+
+// FileGiver is a system that puts files, such as a configuration, into its nodes' data directories.
+type FileGiver interface{ GivenFiles() []string }
+
+// ReplicaSettler is a system in which the hashes of correct replicas may differ for a while.
+type ReplicaSettler interface{ ReplicasAgreeOnlyAtRest() bool }
+
+// AddressAnnouncer is a system that may tell a node the IP address of another.
+type AddressAnnouncer interface{ AnnouncesAddresses() bool }
+
+// StartOrderer is a system whose nodes start in stages, each once the stage before it is ready.
+type StartOrderer interface {
+	StartOrder([]history.NodeID) [][]history.NodeID
+}
