@@ -86,6 +86,8 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 	if err := dir.files().CheckSizes(t.FileSizes); err != nil {
 		return Result{}, err
 	}
+
+	// Choose the checks that apply to this run.
 	t.Outages = outagesOf(t)
 	j := &runJudge{JudgeOptions: o, dir: dir, test: t, workload: t.adaptWorkload(w)}
 	j.properties, err = propertiesOf(dir.recorded(t, j.workload), o.Properties)
@@ -95,21 +97,38 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 	if w.Object == history.OnStore {
 		w = w.At(t.level())
 	}
-	checked, err := pipeline.Check(ctx, dir.History(), pipeline.Request{
+
+	// Read the history.
+	run, err := pipeline.OpenRun(ctx, dir.History(), pipeline.Request{
 		Read: pipeline.ReadOptions{
 			Options: formats.Options{Format: "jsonl"}, Hold: j.needsWholeHistory(),
 			Prepare: history.NameClients(t.Clients, len(t.clientNodes())),
 		},
 		Property: w.Property, Limits: o.Limits, Certificate: output.File(o.Certificate),
-		Run: &pipeline.RunStages{Check: j.check, Write: j.write, MayBeEmpty: t.HasOnlyProgram()},
 	})
 	if err != nil {
 		return Result{}, err
 	}
-	return j.result, errors.Join(checked.Unwritten, checked.Close())
+	ctx, release := run.Budget(ctx)
+	defer release()
+
+	// Check it. The search gets only a share of the time, so that a hard history still gets a report.
+	search, stop := run.SearchBudget(ctx)
+	verdict, property, err := j.check(search, run.Result, run.Limits())
+	stop()
+	if err == nil {
+		err = run.Conclude(ctx, verdict, property, !t.HasOnlyProgram())
+	}
+	if err != nil {
+		return Result{}, errors.Join(err, run.Close())
+	}
+
+	// Write result.json and the reports.
+	err = j.write(ctx, run.Result, run.Limits())
+	return j.result, errors.Join(run.Unwritten, err, run.Close())
 }
 
-// runJudge supplies the stages that a recorded run adds to the pipeline.
+// runJudge holds the state of one call to [JudgeWith].
 type runJudge struct {
 	JudgeOptions
 	dir        Dir
@@ -131,7 +150,7 @@ func (j *runJudge) needsWholeHistory() bool {
 	return judge.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, judge.NeedsWhole)
 }
 
-// check implements pipeline.RunStages.Check.
+// check returns the verdict on the whole run, and that on the workload's property alone. It may set r.Consistency.
 func (j *runJudge) check(
 	ctx context.Context, r *pipeline.Result, lim checker.Limits,
 ) (run, property checker.Verdict, err error) {
@@ -140,6 +159,7 @@ func (j *runJudge) check(
 		h.Faults[i].Text = violation.PlainCrash(fault.Text)
 	}
 
+	// A run that Senkei or its machine has spoilt proves nothing about the store.
 	if t.Unsupported != "" {
 		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
 		return checker.Merge("run", unknown), unknown, nil
@@ -157,6 +177,8 @@ func (j *runJudge) check(
 	if t.HasOnlyProgram() {
 		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
 	}
+
+	// Failed operations are to be expected while nodes start, so they are no sign of thin evidence.
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.traits().InProcess, time.Duration(t.StartUp)
 	for _, d := range t.Recovery.Downtimes {
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
@@ -164,6 +186,9 @@ func (j *runJudge) check(
 	if rereads := t.Recovery.Rereads; rereads.To > 0 { // only the keys that had failed were asked for
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
 	}
+
+	// Check the workload's property, as far as the store promises it. In the main test, this is the search of package
+	// linearizable for a legal order of each key's operations.
 	promised := t.promiseChecker(h, p)
 	promised.Later = j.probeLookup()
 	property, allowed := promised.CheckProperty(ctx, p, lim)
@@ -176,6 +201,8 @@ func (j *runJudge) check(
 		allowed = promised.CheckConvergence(ctx, converges, lim)
 		object = checker.Verdict{} // discard the verdict on a property that the store did not promise
 	}
+
+	// Look for lost writes, and then at the rest of the run, such as crashes, recovery and the faults' effects.
 	lost := promised.CheckDurability(ctx, p, property, lim)
 	if lost.Status == checker.Valid && allowed.Status == checker.Valid {
 		if final := promised.CheckFinalStates(ctx, p, property, lim); final.Status != checker.Valid {
@@ -220,6 +247,8 @@ func (j *runJudge) check(
 	if allowed.Status == checker.Valid && !isInvalid(lost) && !slices.ContainsFunc(others, isInvalid) && !t.Ended.IsZero() {
 		others = append(others, j.checkProbeAnswers(ctx, h, lim)...)
 	}
+
+	// One invalid part makes the run invalid. Otherwise, one unknown part makes it unknown.
 	run = checker.Merge("run", append([]checker.Verdict{lost, allowed}, others...)...)
 	return run, property, nil
 }
@@ -256,7 +285,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 	return append(all, more...)
 }
 
-// write implements pipeline.RunStages.Write.
+// write completes j.result, and writes the run's result and reports.
 func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
 	t, h := j.test, checked.Ops
 	if t.HasOnlyProgram() {
@@ -275,6 +304,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}
+
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	if r.Checks.Status == checker.Valid {
 		r.Notes = append(r.Notes, t.Untested...)
@@ -291,6 +321,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		j.result = r
 		return nil
 	}
+
 	h.Illustrate(ctx, r.Checks)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
 	r.Facts = j.gatherFacts(ctx, r, h)
@@ -305,6 +336,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		release()
 		stop()
 	}
+
 	err = errors.Join(err, j.writeFiles(ctx, h, &r, lim))
 	if errors.Is(err, syscall.ENOSPC) {
 		r.Unwritten, err = err.Error(), nil

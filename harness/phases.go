@@ -29,6 +29,7 @@ const degradedTimeout = 5 * time.Second
 
 // runPhases runs the workload under faults, heals the faults, waits for the store to recover, and does the final reads.
 func (r *run) runPhases(ctx context.Context, p Parts) error {
+	// The clients begin without faults, so that a slow start is not taken for their effect.
 	if r.test.Rate > 0 {
 		r.loop.Overlap(overlapMax)
 	}
@@ -41,6 +42,8 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 	if err != nil {
 		return err
 	}
+
+	// In the main phase, the loop sends and records the clients' operations while the injector follows the schedule.
 	var calmSince time.Duration // when the store's time to recover began, if that was before the healing
 	if serves {
 		r.programs.start()
@@ -50,6 +53,8 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 	} else {
 		r.test.Time, calmSince = Duration(r.cluster.Now()), time.Nanosecond
 	}
+
+	// Stop the clients, heal every fault, and let the open operations end.
 	r.loop.Issue(nil)
 	r.programs.stop()
 	r.injector.Stop()

@@ -1,6 +1,6 @@
 // Package pipeline checks a history from start to finish, and is the only code path that does so. It reads
 // the history, chooses the property from the content, checks it within one budget of time and memory, and
-// writes every output from a single Result. A recorded run adds its own checks and files as [RunStages].
+// writes every output from a single Result. A recorded run has checks and files of its own; see [OpenRun].
 //
 // A long history is streamed, and read again if an explanation needs line numbers or all operations at once.
 // Start at [Check].
@@ -58,20 +58,6 @@ type Request struct {
 	// If Evidence is set and an isolation level is violated, Result.Verdict includes the operations that show
 	// the violation. Finding those operations requires a second read of the file.
 	Evidence bool
-
-	Run *RunStages // nil for a history file
-}
-
-// RunStages holds the stages that a recorded run adds to the check of its history. They share the check's budget.
-// A request with such stages must have a Property.
-type RunStages struct {
-	// Check takes the place of the plain check of Request.Property. It returns the verdict on the whole run,
-	// and that on the property alone, which a certificate proves. It may set r.Consistency.
-	Check func(ctx context.Context, r *Result, lim checker.Limits) (run, property checker.Verdict, err error)
-	// Write writes the run's files once r is complete. It should make its pages with [Render].
-	Write func(ctx context.Context, r *Result, lim checker.Limits) error
-	// MayBeEmpty is set if the verdict does not rest on the operations, so that it needs none.
-	MayBeEmpty bool
 }
 
 // Result is the outcome of a check. The caller must close it.
@@ -133,10 +119,12 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 		r.Ops = judge.Hold(whole)
 		r.Duration = lengthOf(r.Ops)
 	}
+
 	budget := p.memoryBudget(in)
 	p.Limits.MemoryBytes = budget.Bytes
 	ctx, release := budget.Begin(ctx)
 	defer release()
+
 	var err error
 	switch {
 	case in.Transactions != nil:
@@ -144,8 +132,6 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 	case p.Level != "":
 		err = usagef("%s holds no transactions that --level could judge; `senkei help transactions` has the formats",
 			in.source.name)
-	case p.Run != nil:
-		err = p.judgeRun(ctx, r)
 	default:
 		err = p.judgeOperations(ctx, r)
 	}
@@ -159,6 +145,14 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 	if err != nil {
 		return nil, errors.Join(err, in.Close())
 	}
+
+	p.conclude(ctx, r)
+	r.Unwritten = errors.Join(r.Unwritten, p.writeReport(ctx, r))
+	return r, nil
+}
+
+// conclude adds the reservations and notes to the verdict of r, and writes its certificate.
+func (p plan) conclude(ctx context.Context, r *Result) {
 	if ignored := r.Account.Decisive(); len(ignored) > 0 && r.Verdict.Status == checker.Valid {
 		r.Reservation = "Senkei ignored " + listIgnored(ignored)
 		r.Verdict.Summary += ", but " + r.Reservation
@@ -173,8 +167,6 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 	if r.Levels != nil {
 		r.Levels.Notes = r.Notes
 	}
-	r.Unwritten = errors.Join(r.Unwritten, p.writeReport(ctx, r))
-	return r, nil
 }
 
 // memoryBudget returns the budget for checking an input.
@@ -186,7 +178,7 @@ func (p plan) memoryBudget(in *Input) judge.MemoryBudget {
 	return b
 }
 
-func (p plan) writesReport() bool { return p.Report.Path != "" || p.Run != nil }
+func (p plan) writesReport() bool { return p.Report.Path != "" || p.isRun }
 
 // searchBudget returns the context for finding and explaining the verdict.
 //
@@ -214,11 +206,8 @@ func (p plan) certificateBudget(ctx context.Context) (budget context.Context, re
 	}
 }
 
-// writeReport writes the files of a run, or the HTML report of a history file if one was requested.
+// writeReport writes the HTML report of a history file, if one was requested.
 func (p plan) writeReport(ctx context.Context, r *Result) error {
-	if p.Run != nil {
-		return p.Run.Write(ctx, r, p.Limits)
-	}
 	if p.Report.Path == "" {
 		return nil
 	}
@@ -243,27 +232,6 @@ func Render(ctx context.Context, write func(io.Writer) error) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s", ErrUnreported, judge.Exhausted(ctx))
 	}
 	return page.Bytes(), err
-}
-
-// judgeRun runs the checks of a recorded run, and fills in r.
-func (p plan) judgeRun(ctx context.Context, r *Result) error {
-	search, stop := p.searchBudget(ctx)
-	defer stop()
-	search, release := judge.GuardMemory(search, p.Limits)
-	run, property, err := p.Run.Check(search, r, p.Limits)
-	release()
-	if err != nil {
-		return err
-	}
-	if run.Status != checker.Invalid && errors.Is(judge.Ended(ctx), judge.ErrInterrupted) {
-		return judge.ErrInterrupted
-	}
-	r.Verdict, r.Counts, r.Duration = run, r.Ops.Evidence.Counts, r.Ops.Duration
-	if run.Status == checker.Valid && !p.Run.MayBeEmpty { // otherwise one of the run's own checks has named the cause
-		r.Verdict = r.Ops.Evidence.DowngradeIfVacuous(p.Property, run)
-	}
-	p.certify(ctx, r, p.Property, property)
-	return nil
 }
 
 // judgeOperations checks the operations against a model or a property, and fills in r. After a violation, it also looks

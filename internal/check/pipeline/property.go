@@ -25,7 +25,8 @@ import (
 // adjusted to what the check needs. For example, a certificate needs the whole history in memory.
 type plan struct {
 	Request
-	spec specs.Spec // the model for operations that are not transactions; Property overrides it
+	spec  specs.Spec // the model for operations that are not transactions; Property overrides it
+	isRun bool       // the history is that of a recorded run, which always gets a report
 }
 
 // plan validates the request, and decides which model applies and how the history must be read.

@@ -1,0 +1,182 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/loop"
+	"senkei/internal/harness/traits"
+)
+
+// This file ends a run: it stops the tasks, collects the logs, releases the cluster and saves the outcome.
+
+// stopTasks stops the work beside the event loop. It takes the error that ended the phases, and returns it unless it
+// stands for a violation or an interrupt, which are no failures of the harness.
+func (r *run) stopTasks(ctx context.Context, failure error) error {
+	if errors.Is(failure, errViolated) {
+		failure = r.freeze(ctx)
+	}
+
+	r.programs.close()
+	r.progress.flush()
+	r.online.Close()
+	r.requests.Close()
+
+	switch {
+	case isDiskFull(failure):
+		r.noteProblem("the disk was full, and the run was ended")
+	case errors.Is(failure, loop.ErrInterrupted):
+		r.noteProblem("the run was interrupted")
+		r.test.Interrupted = true
+		r.noteStalledWrites()
+		return nil
+	}
+	return failure
+}
+
+func isDiskFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, ErrDiskFull) }
+
+// freeze ends a run at a violation. It starts no further operations or faults, leaves active faults
+// in place, and waits for open operations to finish.
+func (r *run) freeze(ctx context.Context) error {
+	r.detach = !r.test.Discard
+	const stopped = "the run was stopped at the first violation, so what is recorded is only its beginning"
+	r.noteProblem(stopped)
+	r.test.Remarks = append(r.test.Remarks, stopped)
+	r.loop.Issue(nil)
+	r.progress.failFast = false
+	r.injector.Freeze()
+	settled := func() bool { return r.loop.Open() == 0 && r.injector.Settled() }
+	return r.drive(ctx, "stopping", r.cluster.Now()+settleTimeout, settled)
+}
+
+// finish collects the logs, releases the cluster and records the run's outcome in r.test.
+func (r *run) finish(sys cluster.System) {
+	c, dir := r.cluster, r.dir
+	r.test.GivenFiles = givenFiles(sys)
+	if versioned, err := cluster.SystemAs[traits.VersionWarner](sys); err == nil {
+		r.test.Notes = append(r.test.Notes, versioned.VersionWarnings()...)
+	}
+
+	if invariants, err := cluster.As[cluster.InvariantReporter](c); err == nil {
+		if broken := invariants.BrokenInvariant(); broken != nil {
+			r.test.Broken = broken.Error()
+			if moment := (*cluster.Broken)(nil); errors.As(broken, &moment) {
+				r.test.BrokenRule, r.test.BrokenMessage, r.test.BrokenAt = moment.Rule, moment.Message, Duration(moment.At)
+				if err := WriteJSON(dir.files().Trace(), messagesBefore(moment, r.test)); err != nil {
+					r.noteProblem("%v", err)
+				}
+			}
+		}
+	}
+
+	// These facts and files are gone once the nodes are.
+	r.noteUnusedDisks()
+	r.noteCrashStop()
+	r.test.Played, r.test.DiskCalls = r.injector.Played(), r.takeDiskCalls()
+	r.test.Unanswered = r.injector.Unanswered()
+	if r.test.CompactsOnRequest {
+		r.test.Compactions = r.injector.Requests(compactRequest)
+	}
+	r.checkFreeSpace()
+	logErr := errors.Join(collectLogs(c, dir), savePowerCuts(c, dir))
+	r.checkLogsForFullDisk(dir)
+	r.saveData(dir)
+	r.test.HeldStarts = heldStarts(c)
+	r.test.PeerListsDiffer = peerListsDiffer(c)
+
+	closeErr := r.excuseExits(r.releaseCluster(c))
+	r.recordRecovery(closeErr)
+	for _, err := range []error{logErr, closeErr} {
+		if err != nil {
+			r.noteProblem("%v", err)
+		}
+	}
+
+	r.test.Problems = slices.Concat(r.test.Problems, r.injector.Vanished(), r.injector.Unhealed())
+	if _, nodesAreToBlame := r.injector.HealedBut(cluster.ErrExited, cluster.ErrSilent); nodesAreToBlame {
+		r.test.Symptoms = append(r.test.Symptoms, r.injector.Unhealed()...)
+	}
+	for _, texts := range [][]string{r.test.Problems, r.test.Symptoms} {
+		for i, text := range texts {
+			texts[i] = dedupeLines(text, r.test.Nodes)
+		}
+	}
+
+	if r.test.Crash == KeepsNothing {
+		r.test.Outages = r.outages()
+	}
+	r.test.Missed = r.injector.Missed()
+	r.test.Bypass = r.injector.Bypass()
+	r.test.Fired = r.injector.Fired()
+	r.test.PartialFaults = r.injector.Partial()
+	r.test.Notes = append(r.test.Notes, r.injector.Unobserved()...)
+	r.recordTested()
+}
+
+// releaseCluster removes the cluster, or leaves it running if r.detach is set and the cluster supports that.
+func (r *run) releaseCluster(c cluster.Cluster) error {
+	detacher, err := cluster.As[cluster.Detacher](c)
+	if !r.detach || r.test.FullDisk != "" || err != nil {
+		return c.Close()
+	}
+	r.test.Kept, err = detacher.Detach()
+	return err
+}
+
+// collectLogs copies the logs that the runtime has not already written to the run directory. It must
+// be called before the nodes are removed.
+func collectLogs(c cluster.Cluster, dir Dir) error {
+	logger, err := cluster.As[cluster.Logger](c)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	// Use a fresh context, because the logs of an interrupted run are needed too.
+	ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout)
+	defer cancel()
+	for _, n := range c.Nodes() {
+		path := dir.files().NodeLog(n)
+		if _, err := os.Stat(path); err == nil {
+			continue
+		}
+		if err := WriteFile(path, func(w io.Writer) error { return logger.Log(ctx, n, w) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// saveOutcome closes the files, and writes the applied faults and the final test.json. It returns the error of [Run].
+func (r *run) saveOutcome(files runFiles, failure error) error {
+	// A full disk does not excuse a violation that came before it, so such a run is judged.
+	if r.test.FullDisk != "" && r.violatedWithSpace {
+		r.noteProblem("this machine's disk was full: %s", r.test.FullDisk)
+		r.test.FullDisk = ""
+		if errors.Is(failure, ErrDiskFull) {
+			failure = nil
+		}
+	}
+	wasFull := isDiskFull(failure)
+
+	failure = r.recordRuntimeFailure(failure)
+	r.test.Observed = files.observed.counts
+	r.test.Ended = time.Now().UTC()
+
+	// test.json comes last, because it holds the sizes of the other files.
+	failure = errors.Join(failure, files.close(), r.dir.files().WriteSchedule(r.injector.Applied()))
+	r.test.FileSizes = r.dir.files().Sizes()
+	failure = errors.Join(failure, r.dir.WriteTest(r.test))
+
+	if wasFull || r.test.FullDisk != "" {
+		return fmt.Errorf("%w: %s", ErrDiskFull, cmp.Or(r.test.FullDisk, "no space was left for "+string(r.dir)))
+	}
+	return failure
+}
