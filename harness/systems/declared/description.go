@@ -9,7 +9,7 @@ import (
 
 // This file defines the YAML format of descriptions. Users' files depend on the yaml tags, so a field must not be
 // renamed. The struct tag "must" marks a required field, and the struct tag "words" lists the values that a field may
-// have. A new field also needs a row in docs/reference/descriptions.md.
+// have. A new field also needs a row in docs/reference/descriptions.md or requests.md.
 
 // Description is the parsed YAML description of a system under test. The doc tag of each field is
 // its documentation, and also appears in the JSON schema.

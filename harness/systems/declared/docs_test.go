@@ -113,10 +113,10 @@ func TestReferenceDocumentsEveryField(t *testing.T) {
 	fields := root.fields(t, "")
 	require.Contains(t, fields, "objects.*.*.steps.answers.take.*.header")
 
-	page := readDocsPage(t, "reference/descriptions.md")
+	page := readDocsPage(t, "reference/descriptions.md") + "\n" + readDocsPage(t, "reference/requests.md")
 	documented := documentedFields(page)
-	require.Empty(t, missingFrom(documented, fields), "these fields have no row in docs/reference/descriptions.md")
-	require.Empty(t, missingFrom(fields, documented), "docs/reference/descriptions.md has rows for fields that do not exist")
+	require.Empty(t, missingFrom(documented, fields), "these fields have no row in descriptions.md or requests.md")
+	require.Empty(t, missingFrom(fields, documented), "the reference has rows for fields that do not exist")
 
 	// The rows of other fields called port do not stand in for this one.
 	page = strings.Replace(page, "| `port` | `--compose-port", "| | `--compose-port", 1)
