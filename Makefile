@@ -176,7 +176,7 @@ lint: export GOMEMLIMIT = 4GiB
 lint: ## gofmt, go vet and staticcheck; flake8 and mypy for Python
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; echo "run gofmt -w on these files"; exit 1; }
 	go vet ./... $(SIMULATED)
-	go vet -tags kubernetes ./cmd/senkei
+	go vet -tags kubernetes ./cmd/senkei/...
 	for module in bench packaging; do go vet -C internal/dev/$$module ./... || exit 1; done
 	go tool $(STATICCHECK) ./... $(SIMULATED)
 	go run ./internal/dev/overlaylint "$$(go tool -n $(STATICCHECK))"

@@ -30,7 +30,7 @@ var Dockerfile string
 //
 // Folders in which people start runs are embedded by pattern, so that their recordings stay out.
 //
-//go:embed go.mod go.sum Dockerfile README.md CONTRIBUTING.md *.go cmd/*/*.go
+//go:embed go.mod go.sum Dockerfile README.md CONTRIBUTING.md *.go cmd/*/*.go cmd/senkei/internal/*/*.go
 //go:embed checker golden harness history machine nemesis node senkeitest simtest workloads
 //go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/virtual
 //go:embed internal/dev/testlevel internal/dev/testport

@@ -7,10 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/run/runsetup"
 )
 
 func TestEveryAliasIsTheFlagItself(t *testing.T) {
@@ -37,11 +36,11 @@ func TestSystemArgumentIsTheFlag(t *testing.T) {
 	for _, command := range []string{"run", "hunt", "sim", "faults", "faults try"} {
 		for _, system := range []string{"gone.yaml", "--system gone.yaml", "gone.yaml --system ./gone.yaml"} {
 			code, _, stderr := senkei(strings.Fields(command + " " + system)...)
-			require.Equal(t, exitUsage, code)
+			require.Equal(t, cli.ExitUsage, code)
 			require.Contains(t, stderr, "open gone.yaml", command)
 		}
 		code, _, _ := senkei(append(strings.Fields(command), "")...)
-		require.Equal(t, exitUsage, code, "an unset shell variable must not select the reference store")
+		require.Equal(t, cli.ExitUsage, code, "an unset shell variable must not select the reference store")
 	}
 }
 
@@ -70,19 +69,11 @@ func TestMistakesNameTheRightCommand(t *testing.T) {
 		"run --faults kill", "sim --parallel 2", "run etcd nats", "run etcd --system nats", "run --whole-program",
 		"run redis-cluster --runtime sim",
 	} {
-		s.senkei(exitUsage, strings.Fields(line)...)
+		s.senkei(cli.ExitUsage, strings.Fields(line)...)
 	}
 	for _, topic := range []string{"hermit", "partition", "init", "scheduls", "xyzzy"} {
 		s.senkei(0, "help", topic)
 	}
-}
-
-func TestAKnownBugReplaysByItsName(t *testing.T) {
-	run, err := recording.Open("read-without-round", runsetup.Options{})
-	require.NoError(t, err)
-	failure, err := readPlan(run)
-	require.NoError(t, err)
-	require.Equal(t, "read-without-round", failure.Bug)
 }
 
 func TestANewDescriptionIsNotTakenForABuiltInSystem(t *testing.T) {

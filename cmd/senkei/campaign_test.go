@@ -9,6 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/campaigncmd"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/golden"
 	"senkei/harness/campaign"
 	"senkei/internal/extras/campaignrunner"
@@ -40,14 +43,14 @@ func facts(r campaign.Result) (all []campaign.Facts) {
 
 func TestMergedSharesEqualTheWholeCampaign(t *testing.T) {
 	chdirToCampaign(t)
-	whole, _ := newTranscript(t).senkei(exitInvalid, "campaign", "run", "c.yaml", "--out", "whole")
-	for share, code := range map[string]int{"1/2": 0, "2/2": exitInvalid} {
+	whole, _ := newTranscript(t).senkei(cli.ExitInvalid, "campaign", "run", "c.yaml", "--out", "whole")
+	for share, code := range map[string]int{"1/2": 0, "2/2": cli.ExitInvalid} {
 		got, stdout, stderr := senkei("campaign", "run", "c.yaml", "--shard", share, "--out", "part", "--jobs", "1")
 		require.Equal(t, code, got, stdout+stderr)
 	}
 	code, merged, stderr := senkei("campaign", "merge", "part/shards", "part/shards", "whole/shards/000002.json", "-o",
 		"merged.json")
-	require.Equal(t, exitInvalid, code, stderr)
+	require.Equal(t, cli.ExitInvalid, code, stderr)
 	require.Equal(t, facts(resultOf(t, "whole/result.json")), facts(resultOf(t, "merged.json")))
 	cost := regexp.MustCompile(`[0-9.a-z]+ of processor time`)
 	require.Equal(t, strings.Split(cost.ReplaceAllString(whole, ""), "Result: ")[0], cost.ReplaceAllString(merged, ""))
@@ -63,12 +66,12 @@ func TestInterruptedCampaignResumes(t *testing.T) {
 	before, err := os.ReadFile("out/shards/000002.json")
 	require.NoError(t, err)
 	code, _, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
-	require.Equal(t, exitInvalid, code, stderr)
+	require.Equal(t, cli.ExitInvalid, code, stderr)
 	after, err := os.ReadFile("out/shards/000002.json")
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
 	require.NoError(t, os.WriteFile("c.yaml", []byte(strings.Replace(smallCampaign, "1-24", "1-30", 1)), 0o644))
-	newTranscript(t).senkei(exitUsage, "campaign", "run", "c.yaml", "--out", "out")
+	newTranscript(t).senkei(cli.ExitUsage, "campaign", "run", "c.yaml", "--out", "out")
 }
 
 func TestEditedCampaignKeepsEarlierResults(t *testing.T) {
@@ -76,7 +79,7 @@ func TestEditedCampaignKeepsEarlierResults(t *testing.T) {
 	run := func(text string) {
 		require.NoError(t, os.WriteFile("c.yaml", []byte(text), 0o644))
 		code, _, stderr := senkei("campaign", "run", "c.yaml")
-		require.Equal(t, exitInvalid, code, stderr)
+		require.Equal(t, cli.ExitInvalid, code, stderr)
 	}
 	require.NoError(t, os.WriteFile("stale.jsonl", []byte(stale), 0o644))
 	const first = "name: nightly\nhistories: {files: [stale.jsonl], arguments: [--model=register]}\n"
@@ -89,7 +92,7 @@ func TestEditedCampaignKeepsEarlierResults(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
 	code, _, stderr := senkei("campaign", "merge", "store/campaigns/nightly/shards")
-	require.Equal(t, exitInvalid, code, stderr)
+	require.Equal(t, cli.ExitInvalid, code, stderr)
 	all, err := os.ReadDir("store/campaigns")
 	require.NoError(t, err)
 	require.Len(t, all, 2)
@@ -99,7 +102,7 @@ func TestMissedCanaryMakesACampaignBlind(t *testing.T) {
 	chdirToSourceRoot(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "c.yaml")
-	for blind, want := range map[string]int{"false": 0, "true": exitUnknown} {
+	for blind, want := range map[string]int{"false": 0, "true": cli.ExitUnknown} {
 		// Without a power cut, only the invariants can notice a missing sync.
 		canary := "name: a\nsimulations: [{profile: calm, seeds: 1-2}]\ncanary: {profile: calm, bug: " +
 			"fsync-after-ack, seeds: 1-2, blind: " + blind + "}\n"
@@ -137,13 +140,13 @@ func TestBadCampaignsAndResultsAreRefused(t *testing.T) {
 		{"run", "c.yaml", "--shard", "3/2"}, {"run", "nowhere.yaml"}, {"run", "profile.yaml"}, {"run", "bug.yaml"}, {"run", "none.yaml"},
 		{"merge", "forged.json"}, {"merge", "stale.jsonl"}, {"show", "nowhere.json"},
 	} {
-		_, stderr := s.senkei(exitUsage, append([]string{"campaign"}, args...)...)
+		_, stderr := s.senkei(cli.ExitUsage, append([]string{"campaign"}, args...)...)
 		require.NotContains(t, stderr, "\x1b")
 	}
 }
 
 func TestAPodRunsTheShardOfItsIndex(t *testing.T) {
-	if !hasKubernetes {
+	if !campaigncmd.HasKubernetes {
 		t.Skip("built without Kubernetes: .ci/run has go test -tags kubernetes run it")
 	}
 	t.Chdir(t.TempDir())
@@ -181,7 +184,7 @@ func TestWallOverwritesOnlyAWall(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(page), "<small>stale.jsonl</small>")
 	code, _, stderr := senkei("campaign", "wall", "out/result.json", "-o", "c.yaml")
-	require.Equal(t, exitUsage, code)
+	require.Equal(t, cli.ExitUsage, code)
 	require.Contains(t, stderr, "c.yaml")
 }
 
@@ -192,18 +195,18 @@ func TestCampaignRunsAShardAgainIfItsInputsChanged(t *testing.T) {
 	firstWrite := strings.Join(strings.SplitAfter(stale, "\n")[:2], "")
 	require.NoError(t, os.WriteFile("h.jsonl", []byte(firstWrite), 0o644))
 	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
-	require.NotEqual(t, exitInvalid, code, stdout+stderr)
+	require.NotEqual(t, cli.ExitInvalid, code, stdout+stderr)
 	require.FileExists(t, "out/shards/000001.json")
 	require.NoError(t, os.WriteFile("h.jsonl", []byte(stale), 0o644))
 	code, stdout, stderr = senkei("campaign", "run", "c.yaml", "--out", "out")
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 }
 
 func TestACampaignLetsAKnownFailurePass(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("stale.jsonl", []byte(stale), 0o644))
 	require.NoError(t, os.WriteFile("c.yaml", []byte("name: c\nhistories: {files: [stale.jsonl], arguments: [--model=register]}\n"), 0o644))
-	entry := regexp.MustCompile(`Signature: .*`).FindString(requireExit(t, exitInvalid, "campaign", "run", "c.yaml"))
-	require.Contains(t, requireExit(t, 0, "campaign", "run", "c.yaml", "--known", writeTempFile(t, entry)), knownWord)
-	requireExit(t, exitInvalid, "campaign", "run", "c.yaml", "--known", writeTempFile(t, "another"))
+	entry := regexp.MustCompile(`Signature: .*`).FindString(requireExit(t, cli.ExitInvalid, "campaign", "run", "c.yaml"))
+	require.Contains(t, requireExit(t, 0, "campaign", "run", "c.yaml", "--known", writeTempFile(t, entry)), verdict.KnownWord)
+	requireExit(t, cli.ExitInvalid, "campaign", "run", "c.yaml", "--known", writeTempFile(t, "another"))
 }

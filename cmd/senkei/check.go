@@ -1,10 +1,7 @@
 package main
 
 import (
-	"cmp"
-	"context"
-	"io"
-	"slices"
+	"os"
 	"strings"
 	"time"
 
@@ -13,10 +10,13 @@ import (
 	"senkei/checker"
 	"senkei/checker/certificate"
 	"senkei/checker/isolation"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
@@ -29,66 +29,11 @@ import (
 //   - A recorded run. checkRun checks it against its workload, as "senkei run" does when it ends.
 //   - A history file. checkFile checks it with package pipeline.
 //
-// With --level, a recorded run is treated as a history file. The code that prints the results is in
-// check_result.go.
-
-// checkLimits are the flags that bound a check.
-type checkLimits struct {
-	time   time.Duration
-	memory int64 // MiB
-	// algorithm is the value of --algorithm, for the commands that call algorithmFlag.
-	algorithm string
-	// isSearch is set for the many runs of a hunt or a sweep; see harness.JudgeOptions.ConfirmViolationsOnly.
-	isSearch bool
-}
-
-func (l *checkLimits) flags(cmd *cobra.Command) {
-	*l = defaultLimits()
-	cmd.Flags().DurationVar(&l.time, "check-time", l.time,
-		"time limit for judging the history; beyond it the verdict is unknown")
-	cmd.Flags().Int64Var(&l.memory, "memory", l.memory,
-		"memory limit for judging the history, in MiB, not counting the history itself; "+
-			"beyond it the verdict is unknown")
-}
-
-// algorithmFlag adds --algorithm to cmd.
-func (l *checkLimits) algorithmFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&l.algorithm, "algorithm", "",
-		"decide linearizability by one algorithm only, as a cross-check: "+algorithmNames()+" (default: the quickest)")
-}
-
-func algorithmNames() string {
-	return textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
-}
-
-// defaultLimits returns the flags' default values.
-func defaultLimits() checkLimits {
-	return checkLimits{time: runcommand.DefaultCheckTime, memory: runcommand.DefaultMemoryMiB}
-}
-
-// The largest values that --check-time and --memory accept: 30 days and 16 TiB.
-const (
-	checkTimeMax = 30 * 24 * time.Hour
-	memoryMax    = 16 << 20 // MiB
-)
-
-func (l *checkLimits) validate() error {
-	if l.algorithm != "" && !slices.Contains(checker.Algorithms(), checker.Algorithm(l.algorithm)) {
-		return usage.Errorf("--algorithm %q: choose one of %s", l.algorithm, algorithmNames())
-	}
-	return cmp.Or(
-		usage.CheckRange("--check-time", l.time, 1, checkTimeMax),
-		usage.CheckRange("--memory", l.memory, 1, memoryMax),
-	)
-}
-
-func (l *checkLimits) checker() checker.Limits {
-	return checker.Limits{MemoryBytes: l.memory << 20, Algorithm: checker.Algorithm(l.algorithm)}
-}
+// With --level, a recorded run is treated as a history file. Package verdict lays out the result.
 
 // checkFlags holds the flags that control how a history is checked.
 type checkFlags struct {
-	checkLimits
+	cli.CheckLimits
 	workload, model string
 	settle          time.Duration
 	level           string // isolation level, for transactions
@@ -110,9 +55,9 @@ log, plain or compressed with gzip or zstd. You can also name the directory of a
 standard input.
 The exit code is 0 if the history is valid, 1 if a violation was found, 2 if the verdict is unknown.
 With --certificate it also writes a proof, which ` + "`senkei verify`" + ` checks without searching.`,
-		Args: usageArgs(cobra.ExactArgs(1)),
+		Args: cli.UsageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := j.validate(); err != nil {
+			if err := j.Validate(); err != nil {
 				return err
 			}
 			input, isRun, err := locate(args[0])
@@ -123,7 +68,7 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 				return err
 			}
 			j.evidence = asJSON
-			var result checkResult
+			var result verdict.Result
 			if isRun && j.level == "" { // with --level, a run is checked like a history file
 				result, err = j.checkRun(cmd, harness.Dir(args[0]))
 			} else {
@@ -132,8 +77,8 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 			if err != nil {
 				return err
 			}
-			recordJUnit(cmd.Context(), result.junitCase("check", args[0]))
-			return result.print(cmd, asJSON)
+			cli.RecordJUnit(cmd.Context(), result.JUnitCase("check", args[0]))
+			return cli.PrintResult(cmd, result, asJSON)
 		},
 	}
 	j.flags(cmd)
@@ -165,7 +110,7 @@ func (f *checkFlags) validateOutputs(input string) error {
 
 // flags adds to cmd the flags that all commands for checking a history file share.
 func (f *checkFlags) flags(cmd *cobra.Command) {
-	f.checkLimits.flags(cmd)
+	f.CheckLimits.AddFlags(cmd)
 	f.historyFlags.flags(cmd)
 	cmd.Flags().StringVar(&f.workload, "workload", "",
 		"judge by the property of the workload `NAME` (default for a run: its own workload)")
@@ -173,38 +118,21 @@ func (f *checkFlags) flags(cmd *cobra.Command) {
 		"judge the file by the model `NAME`; senkei models lists them (default: register)")
 	cmd.Flags().DurationVar(&f.settle, "settle", converge.DefaultSettle,
 		"for the eventual models: how long replicas may lag after the last update or fault")
-	f.algorithmFlag(cmd)
+	f.AddAlgorithmFlag(cmd)
 }
 
 // checkRun checks the recorded run in dir. It returns an error if the user gave a flag that applies only to
 // history files.
-func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (checkResult, error) {
+func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (verdict.Result, error) {
 	if f.settle != converge.DefaultSettle {
-		return checkResult{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
+		return verdict.Result{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
 	}
 	if f.model != "" || f.report.Path != "" || f.historyFlags.anySet() {
-		return checkResult{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
+		return verdict.Result{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
 			"Omit --model, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
 			"--map, --ignore, --unpack-ratio and --initial, which are for history files", dir)
 	}
-	return f.judgeRun(cmd.Context(), cmd.ErrOrStderr(), dir)
-}
-
-// judgeRun checks the recorded run in dir, and shows the progress on terminal. Every command that prints the
-// verdict of a run gets it here. The run's own workload applies, unless --workload names another.
-func (f checkFlags) judgeRun(ctx context.Context, terminal io.Writer, dir harness.Dir) (checkResult, error) {
-	ctx, cancel := judge.WithTimeLimit(ctx, f.time)
-	defer cancel()
-	ctx, shown := showCheckProgress(ctx, terminal)
-	defer shown.close()
-	o := harness.JudgeOptions{
-		Limits: f.checker(), Certificate: harness.Output(f.certificate), ConfirmViolationsOnly: f.isSearch,
-	}
-	r, err := runcommand.Judge(ctx, dir, f.workload, o)
-	if r.Verdict == "" {
-		return checkResult{}, err
-	}
-	return checkResult{Result: r, WriteErr: err}, nil
+	return f.CheckRun(cmd.Context(), cmd.ErrOrStderr(), dir, f.workload, harness.Output(f.certificate))
 }
 
 // request validates the flags, and converts them into the argument of pipeline.Check.
@@ -217,9 +145,9 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 		return req, usage.Errorf("--settle takes a duration of at least 0, and needs a model such as eventual-set")
 	}
 	if cmd.Flags().Changed("memory") {
-		req.Limits = f.checkLimits.checker()
+		req.Limits = f.CheckLimits.Checker()
 	}
-	req.Limits.Algorithm = checker.Algorithm(f.algorithm)
+	req.Limits.Algorithm = checker.Algorithm(f.Algorithm)
 	req.Read.Options, err = f.historyFlags.options()
 	if err != nil {
 		return req, err
@@ -240,18 +168,43 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 }
 
 // checkFile checks the history file at path, and shows the progress on standard error.
-func (f checkFlags) checkFile(cmd *cobra.Command, path string) (checkResult, error) {
+func (f checkFlags) checkFile(cmd *cobra.Command, path string) (verdict.Result, error) {
 	req, err := f.request(cmd)
 	if err != nil {
-		return checkResult{}, err
+		return verdict.Result{}, err
 	}
 
-	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.time)
+	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.Time)
 	defer cancel()
-	ctx, shown := showCheckProgress(ctx, cmd.ErrOrStderr())
+	ctx, shown := terminal.ShowCheckProgress(ctx, cmd.ErrOrStderr())
 	c, err := runcommand.CheckFile(ctx, path, req, reportCommand(cmd, path))
-	shown.close()
+	shown.Close()
 
 	f.printNotes(c.FileNotes)
-	return checkResult(c), err
+	return verdict.Result(c), err
+}
+
+// reportCommand returns the command line of cmd, a check of the file at path, with --report. It returns "" for a pipe,
+// which cannot be read again.
+func reportCommand(cmd *cobra.Command, path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return ""
+	}
+	// The values of flags such as --columns do not print as they are typed.
+	typed, _ := cmd.Context().Value(typedArgsKey{}).([]string)
+	if len(typed) == 0 || typed[0] != "check" {
+		return ""
+	}
+	command := cmdline.Senkei("check")
+	rest := typed[1:]
+	for len(rest) > 0 && rest[0] != "--" {
+		switch word := rest[0]; {
+		case word == "--junit" && len(rest) > 1: // its file belongs to this command alone
+			rest = rest[1:]
+		case !strings.HasPrefix(word, "--junit="):
+			command = command.Args(word)
+		}
+		rest = rest[1:]
+	}
+	return command.Flag("report", "report.html").Args(rest...).String()
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -19,12 +20,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/golden"
 	"senkei/harness"
 )
 
-// terminal opens a pseudo-terminal of 80 columns. shown returns everything that was written to it.
-func terminal(t *testing.T) (screen *os.File, shown func() string) {
+// openTerminal opens a pseudo-terminal of 80 columns. shown returns everything that was written to it.
+func openTerminal(t *testing.T) (screen *os.File, shown func() string) {
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
 		t.Skipf("no terminal can be had: %v", err)
@@ -48,44 +51,24 @@ func terminal(t *testing.T) (screen *os.File, shown func() string) {
 func TestCheckShowsProgressOnlyOnATerminal(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, syscall.Mkfifo("pipe", 0o644))
-	screen, shown := terminal(t)
+	screen, shown := openTerminal(t)
 	var out bytes.Buffer
 	ctx, interrupt := context.WithCancel(t.Context())
-	time.AfterFunc(4*redrawInterval, interrupt)
-	require.Equal(t, exitUnknown, execute(ctx, []string{"check", "pipe", "--check-time", "1h"}, &out, screen))
+	time.AfterFunc(4*terminal.RedrawInterval, interrupt)
+	require.Equal(t, cli.ExitUnknown, execute(ctx, []string{"check", "pipe", "--check-time", "1h"}, &out, screen))
 	text := shown()
-	progress, said, erased := strings.Cut(text, eraseSequence+"senkei: ")
+	progress, said, erased := strings.Cut(text, terminal.EraseSequence+"senkei: ")
 	require.True(t, erased, "the line goes before anything else is said: %q", text)
-	require.Contains(t, progress, eraseSequence+checkProgressText(harness.Progress{}, time.Hour))
+	require.Contains(t, progress, terminal.EraseSequence+terminal.CheckProgressText(harness.Progress{}, time.Hour))
 	require.NotContains(t, progress, "\n")
 	golden.Says(t, regexp.MustCompile("\x1b\\[[0-9;]*m|\r").ReplaceAllString(said, ""))
 	require.Empty(t, out.String())
 
 	var stderr bytes.Buffer
 	ctx, interrupt = context.WithCancel(t.Context())
-	time.AfterFunc(2*redrawInterval, interrupt)
-	require.Equal(t, exitUnknown, execute(ctx, []string{"check", "pipe"}, &out, &stderr))
+	time.AfterFunc(2*terminal.RedrawInterval, interrupt)
+	require.Equal(t, cli.ExitUnknown, execute(ctx, []string{"check", "pipe"}, &out, &stderr))
 	require.True(t, strings.HasPrefix(stderr.String(), "senkei: "), "%q", &stderr)
-}
-
-func TestNotesAppearAboveTheProgressLine(t *testing.T) {
-	var out bytes.Buffer
-	w := &temporaryLine{out: &out, statusLine: &statusLine{out: &out, width: 80}}
-	w.redraw("read 1 B")
-	fmt.Fprintln(w, "note: something")
-	w.redraw("read 2 B")
-	require.Equal(t, eraseSequence+"read 1 B"+eraseSequence+"note: something\n"+eraseSequence+"read 2 B", out.String())
-}
-
-func TestCheckProgressText(t *testing.T) {
-	for want, p := range map[string]harness.Progress{
-		"read 1.5 MB of 20 MB; 10s of --check-time left":                  {Size: 20e6, Read: 1.5e6},
-		"judged 3 of 7 keys; 10s of --check-time left":                    {Size: 20e6, Read: 20e6, Keys: 7, Judged: 3},
-		"judged all 7 keys, writing the result; 10s of --check-time left": {Keys: 7, Judged: 7},
-		"INVALID; looking for the details; 10s of --check-time left":      {Violated: true},
-	} {
-		require.Equal(t, want, checkProgressText(p, 10*time.Second))
-	}
 }
 
 func TestGaugeTracksFileAndRunChecks(t *testing.T) {
@@ -137,6 +120,20 @@ func TestVerdictIsPrintedOnAFullDisk(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
 	code, _, stderr = senkei("check", store+"/latest/history.jsonl", "--report", store+"/page.html")
-	require.Equal(t, exitDiskFull, code, stderr)
+	require.Equal(t, cli.ExitDiskFull, code, stderr)
 	require.NoFileExists(t, store+"/page.html")
+}
+
+func TestJSONOfShrinkIsNotWrapped(t *testing.T) {
+	screen, shown := openTerminal(t)
+	require.NoError(t, unix.IoctlSetWinsize(int(screen.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 40}))
+
+	// The seed fails because the checker has no time.
+	args := []string{"shrink", "1", "--check-time=1ns", "--runs=1", "--json", "--store", t.TempDir()}
+	var errs strings.Builder
+	require.Zero(t, execute(t.Context(), args, screen, &errs), errs.String())
+
+	text := shown()
+	require.Regexp(t, `.{40} \w`, text, "no line is long enough to be wrapped")
+	require.True(t, json.Valid([]byte(text)), text)
 }

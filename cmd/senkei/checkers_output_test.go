@@ -5,13 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
-	"senkei/harness/loop"
 )
 
 func TestAVerdictSaysWhoChecked(t *testing.T) {
@@ -28,9 +27,9 @@ func TestAVerdictSaysWhoChecked(t *testing.T) {
 	}
 
 	const agreed = "VALID: the history is linearizable; Porcupine and Senkei's checker agree on both keys\n"
-	verdict := verdictOf(run...)
-	require.True(t, strings.HasPrefix(verdict, agreed), verdict)
-	require.LessOrEqual(t, strings.Count(verdict, "\n"), validLinesMax)
+	text := verdictOf(run...)
+	require.True(t, strings.HasPrefix(text, agreed), text)
+	require.LessOrEqual(t, strings.Count(text, "\n"), verdict.ValidLinesMax)
 	require.Contains(t, verdictOf("view", latest), agreed)
 	require.Contains(t, verdictOf("check", latest), agreed)
 
@@ -50,54 +49,10 @@ func TestAVerdictSaysWhoChecked(t *testing.T) {
 	require.Equal(t, checker.Unknown.ExitCode(), code)
 }
 
-func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
-	finished := &harness.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
-	unfinished := &harness.SecondOpinion{
-		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Porcupine could not finish 2",
-		Keys:    38, Accepted: 36, Unfinished: []string{"k1", "k2"},
-	}
-
-	for _, c := range []struct {
-		summary string
-		opinion *harness.SecondOpinion
-		want    string
-	}{
-		{"the history is linearizable", finished, "linearizable; " + finished.Summary},
-		{"the history is linearizable", unfinished, "linearizable; Porcupine finished 36 of 38 keys"},
-		{"the history is linearizable, and the replicas agree", finished, "agree; Porcupine agrees on every key"},
-		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine finished 36 of 38 keys"},
-	} {
-		v := checkResult{Result: harness.Result{
-			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
-			Counts: loop.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
-			Faults: map[string]int{"kill": 7}, Report: "report.html",
-		}}.text()
-		v.addCode(rankLink, "Try more", "senkei hunt")
-
-		var out strings.Builder
-		v.print(&out, false)
-		require.Contains(t, out.String(), c.want+"\n")
-		require.Contains(t, out.String(), "Faults: 7 kill")
-		require.Contains(t, v.String(), c.opinion.Summary, "--verbose has the whole sentence")
-	}
-}
-
 func TestAVerdictClaimsNoAlgorithmThatDidNotRun(t *testing.T) {
 	out := requireExit(t, 0, "run", "--runtime=sim", "--workload=txn-append", "--time=2s", "--nemesis=none", "--seed=1",
 		"--algorithm=porcupine", "--results", t.TempDir())
 	require.NotContains(t, out, "Porcupine")
-}
-
-func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
-	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
-	v := checkResult{Result: harness.Result{
-		Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "the history is not linearizable"},
-		BrokenKeys: []string{"k1"}, Porcupine: &harness.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
-	}}.text()
-
-	var out strings.Builder
-	v.print(&out, false)
-	require.Contains(t, out.String(), summary[1:])
 }
 
 func TestARunRefusesAnUnknownAlgorithmBeforeItStarts(t *testing.T) {

@@ -1,10 +1,16 @@
 package main
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/campaigncmd"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/coursecmd"
+	"senkei/cmd/senkei/internal/help"
+	"senkei/cmd/senkei/internal/huntcmd"
+	"senkei/cmd/senkei/internal/maelstromcmd"
+	"senkei/cmd/senkei/internal/replaycmd"
+	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/runcommand"
 )
@@ -20,23 +26,23 @@ type commandGroup struct {
 func commandGroups() []commandGroup {
 	return []commandGroup{
 		{"Main commands", []*cobra.Command{
-			demoCommand(), withJUnit(runCommand()), withJUnit(huntCommand()), withJUnit(simCommand()), whyCommand(),
-			replayCommand(), viewCommand(), withJUnit(checkCommand()), systemCommand(),
+			demoCommand(), cli.WithJUnit(runCommand()), cli.WithJUnit(huntcmd.Hunt()), cli.WithJUnit(simcmd.Sim()), replaycmd.Why(),
+			replaycmd.Replay(), viewCommand(), cli.WithJUnit(checkCommand()), systemCommand(),
 		}},
 		{"Work with runs and histories", []*cobra.Command{
-			shrinkCommand(), serveCommand(), healCommand(), verifyCommand(), convertCommand(),
+			replaycmd.Shrink(), campaigncmd.Serve(), healCommand(), verifyCommand(), convertCommand(),
 		}},
 		{"Run many tests", []*cobra.Command{
-			withJUnit(matrixCommand()), campaignCommand(),
+			cli.WithJUnit(campaigncmd.Matrix()), campaigncmd.Campaign(),
 		}},
 		{"List the choices", []*cobra.Command{
-			faultsCommand(), workloadsCommand(), systemsCommand(), modelsCommand(), bugsCommand(),
+			faultsCommand(), workloadsCommand(), systemsCommand(), modelsCommand(), campaigncmd.Bugs(),
 		}},
 		{"Test a node of your own", []*cobra.Command{
-			maelstromCommand(), hostCommand(),
+			maelstromcmd.Maelstrom(), maelstromcmd.Host(),
 		}},
 		{"Learn Raft with the reference node", []*cobra.Command{
-			playCommand(), labCommand(), exploreCommand(), nodeCommand(), composeCommand(), agentCommand(),
+			coursecmd.Play(), coursecmd.Lab(), coursecmd.Explore(), nodeCommand(), composeCommand(), agentCommand(),
 		}},
 	}
 }
@@ -56,15 +62,15 @@ func addCommands(root *cobra.Command) {
 	}
 	root.AddCommand(versionCommand())
 	root.AddCommand(packagingCommands()...)
-	root.SetHelpCommand(helpCommand())
+	root.SetHelpCommand(help.Command())
 	root.InitDefaultHelpCmd()
 	for _, cmd := range commandTree(root) {
-		name := subcommandName(cmd)
-		cmd.Example = formatExamples(introductions[name].examples)
-		addKnownFlag(cmd)
+		name := cli.SubcommandName(cmd)
+		cmd.Example = help.FormatExamples(help.Introductions[name].Examples)
+		cli.AddKnownFlag(cmd)
 		runcommand.AcceptAliases(cmd.Flags(), name)
 		if cmdline.TakesSystem(name) {
-			addSystemArgument(cmd)
+			help.AddSystemArgument(cmd)
 		}
 	}
 }
@@ -76,10 +82,4 @@ func commandTree(cmd *cobra.Command) []*cobra.Command {
 		all = append(all, commandTree(sub)...)
 	}
 	return all
-}
-
-// subcommandName returns the words that follow "senkei", such as "system check". It is empty for the root.
-func subcommandName(cmd *cobra.Command) string {
-	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
-	return name
 }

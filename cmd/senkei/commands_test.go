@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness/matrix"
 	"senkei/harness/simulation"
 	"senkei/internal/run/systems"
@@ -33,7 +34,7 @@ func TestProfilesHaveTwoSpellings(t *testing.T) {
 func TestNemesisPointsToTheFlagForFilesAndProfiles(t *testing.T) {
 	for value, hint := range map[string]string{"mine.yaml": "--schedule mine.yaml", "storm": "--profile storm"} {
 		code, _, stderr := senkei("run", "--runtime", "sim", "--nemesis", value)
-		require.Equal(t, exitUsage, code)
+		require.Equal(t, cli.ExitUsage, code)
 		require.Contains(t, stderr, hint)
 	}
 }
@@ -55,7 +56,7 @@ func TestABadFlagIsAnErrorInTheJUnitFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "junit.xml")
 	for _, bad := range []string{"--time=3", "--bogus"} {
 		code, _, _ := senkei("run", bad, "--junit", path)
-		require.Equal(t, exitUsage, code)
+		require.Equal(t, cli.ExitUsage, code)
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		require.Contains(t, string(text), `errors="1"`)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/harness/compose"
 	"senkei/internal/base/textfmt"
@@ -21,7 +22,7 @@ func composeCommand() *cobra.Command {
 		Long: `Write a docker-compose.yml for nodes named node1, node2, … It belongs beside the
 Dockerfile in a checkout of Senkei; then docker compose up -d --build starts them, docker compose logs node1 -f
 follows one and docker compose down removes them.`,
-		Args: usageArgs(cobra.NoArgs),
+		Args: cli.UsageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := usage.CheckRange("--nodes", nodes, 1, compose.MaxNodes); err != nil {
 				return err

@@ -20,6 +20,7 @@ import (
 	"github.com/docker/docker/client"
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/dockerapi"
@@ -200,13 +201,13 @@ func TestAUserSimulatesInAnUnprivilegedContainer(t *testing.T) {
 
 	step("a missing image is named", func(t *testing.T) {
 		t.Setenv(simcontainer.ImageVariable, "senkei-test/missing")
-		output := u.run(exitUsage, "sim", "gostore.yaml", "--junit=missing.xml")
+		output := u.run(cli.ExitUsage, "sim", "gostore.yaml", "--junit=missing.xml")
 		require.Regexp(t, `docker pull --platform linux/\w+ senkei-test/missing\n`, output)
 		require.Contains(t, u.shell(`cat "$1/missing.xml"`, u.module), "docker pull")
 	})
 
 	step("a hunt finds the missing sync", func(t *testing.T) {
-		output := u.run(exitInvalid, "hunt", "gostore.yaml", "--runtime=sim", "--seed=1", "--junit=hunt.xml")
+		output := u.run(cli.ExitInvalid, "hunt", "gostore.yaml", "--runtime=sim", "--seed=1", "--junit=hunt.xml")
 		require.Equal(t, 1, strings.Count(output, "Senkei: hunting in gostore"), output)
 		require.Contains(t, output, "across a power cut")
 		require.Contains(t, u.shell(`cat "$1/hunt.xml"`, u.module), "<failure")
@@ -247,7 +248,7 @@ func TestAUserSimulatesInAnUnprivilegedContainer(t *testing.T) {
 
 		require.NoError(t, cmd.Process.Signal(os.Interrupt))
 		_ = cmd.Wait()
-		require.Equal(t, exitUnknown, cmd.ProcessState.ExitCode(), "%s", output)
+		require.Equal(t, cli.ExitUnknown, cmd.ProcessState.ExitCode(), "%s", output)
 		require.Equal(t, 1, strings.Count(output.String(), "senkei: stopping"), "%s", output)
 		require.Empty(t, u.containers())
 	})
@@ -277,7 +278,7 @@ func TestAUserSimulatesInAnUnprivilegedContainer(t *testing.T) {
 			t.Skip("this host cannot simulate")
 		}
 		code, stdout, stderr := senkei("replay", run, "--results", t.TempDir())
-		require.Equal(t, exitInvalid, code, stdout+stderr)
+		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		require.Contains(t, stdout, "The run repeated exactly")
 	})
 

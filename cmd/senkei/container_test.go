@@ -17,10 +17,11 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/virtual/simcontainer"
 )
 
-// A file that is missing from outputFlags could not be written from a container, or would vanish with it.
+// A file that is missing from cli.OutputFlags could not be written from a container, or would vanish with it.
 func TestTheContainerKnowsEveryOutputOfASimulation(t *testing.T) {
 	inputs := []string{"known", "schedule", "compose"}
 	for _, name := range []string{"run", "hunt", "sim", "replay", "shrink", "why", "system check"} {
@@ -28,7 +29,7 @@ func TestTheContainerKnowsEveryOutputOfASimulation(t *testing.T) {
 		require.NoError(t, err)
 		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 			if placeholder, _ := pflag.UnquoteUsage(flag); placeholder == "FILE" {
-				require.Contains(t, append(inputs, outputFlags...), flag.Name, "senkei %s", name)
+				require.Contains(t, append(inputs, cli.OutputFlags...), flag.Name, "senkei %s", name)
 			}
 		})
 	}
@@ -43,7 +44,7 @@ func TestWithoutDockerOneMessageGivesTheRemedy(t *testing.T) {
 
 	for _, command := range []string{"sim", "hunt --runtime=sim", "run --runtime=sim", "system check --runtime=sim"} {
 		code, stdout, stderr := senkei(append(strings.Fields(command), description)...)
-		require.Equal(t, exitUsage, code, command)
+		require.Equal(t, cli.ExitUsage, code, command)
 		require.Empty(t, stdout, command)
 		require.True(t, strings.HasPrefix(stderr, "senkei: --runtime sim: this machine simulates Go programs in a Linux "+
 			"container, but the Docker daemon does not answer. Start Docker Desktop"), stderr)

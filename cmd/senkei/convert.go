@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/history/formats"
@@ -28,7 +30,7 @@ func convertCommand() *cobra.Command {
 		Use:   "convert RUN|FILE",
 		Short: "Write a history file in another format",
 		Long:  "Write a history file in another format. The FILE - is standard input.",
-		Args:  usageArgs(cobra.ExactArgs(1)),
+		Args:  cli.UsageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := convert.CheckFormat(to); err != nil {
 				return usage.Errorf("--to: %w", err)
@@ -94,10 +96,10 @@ func (flags historyFlags) encoder(ctx context.Context, path, to string) (convert
 // out is a wrapper that escapes control characters, to protect the terminal. If the output goes to a file or a
 // pipe, the history must arrive byte for byte, so historyWriter removes the wrapper.
 func historyWriter(out io.Writer) io.Writer {
-	if terminalWidth(out) > 0 {
+	if terminal.Width(out) > 0 {
 		return out
 	}
-	return withoutEscaping(out)
+	return terminal.WithoutEscaping(out)
 }
 
 // printNotes prints notes to standard error. Notes say, for example, which input was skipped or what was

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
@@ -59,7 +60,7 @@ func requireJudged(t *testing.T, binary, store string, when any) {
 	healTwice(t, binary)
 	check := exec.Command(binary, "check", "--check-time", "5s", latest)
 	out, _ := check.CombinedOutput()
-	require.Contains(t, []int{0, exitInvalid, exitUnknown}, check.ProcessState.ExitCode(), "after %v: %s", when, out)
+	require.Contains(t, []int{0, cli.ExitInvalid, cli.ExitUnknown}, check.ProcessState.ExitCode(), "after %v: %s", when, out)
 }
 
 // healTwice runs two "senkei heal" commands at once, and requires that both succeed.

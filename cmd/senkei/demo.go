@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/binaries"
@@ -20,7 +21,7 @@ func demoCommand() *cobra.Command {
 	cmd.Long = `The bug lets a leader answer reads without asking whether it still leads. The demo cuts the
 leader off until a client reads a stale value, and exits with 1 like every run that finds a
 violation. It needs Go 1.26, which builds the faulty node.`
-	cmd.Args = usageArgs(cobra.NoArgs)
+	cmd.Args = cli.UsageArgs(cobra.NoArgs)
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 		flag.Hidden = !slices.Contains([]string{"runtime", "seed", "results", "verbose", "json"}, flag.Name)
 	})

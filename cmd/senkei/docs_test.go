@@ -14,8 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/specs"
+	"senkei/cmd/senkei/internal/help"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
+	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
 	"senkei/node/bugs"
 	"senkei/workloads"
@@ -183,8 +185,8 @@ var (
 
 // anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(page string) (all []string) {
-	for _, found := range pageHeading.FindAllStringSubmatch(pageFence.ReplaceAllString(page, ""), -1) {
-		all = append(all, anchorOf(found[2]))
+	for _, found := range help.PageHeading.FindAllStringSubmatch(pageFence.ReplaceAllString(page, ""), -1) {
+		all = append(all, help.AnchorOf(found[2]))
 	}
 	return all
 }
@@ -208,4 +210,8 @@ func TestDocsLinksResolve(t *testing.T) {
 			}
 		}
 	}
+}
+
+func names[T any](all []T, name func(T) string) []string {
+	return strings.Split(textfmt.JoinNames(all, name), ", ")
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness/spelling"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
@@ -27,7 +29,7 @@ import (
 func faultsCommand() *cobra.Command {
 	name := systems.Reference
 	const short = "List the faults and scenes, and which runtimes can inject them here"
-	cmd := listCommand("faults", short, func(ctx context.Context, w io.Writer) error {
+	cmd := cli.ListCommand("faults", short, func(ctx context.Context, w io.Writer) error {
 		s, err := systems.Find(name)
 		if err != nil {
 			return err
@@ -37,7 +39,7 @@ func faultsCommand() *cobra.Command {
 	cmd.PersistentFlags().StringVar(&name, "system", name, "the store under test: "+systems.Choices())
 	cmd.AddCommand(tryFaultsCommand(), &cobra.Command{
 		Use: "show NAME...", Short: "Explain a fault or a scene, with steps for a schedule",
-		Args: usageArgs(cobra.MinimumNArgs(1)), ValidArgs: append(nemesis.Kinds().Names(), sceneNames(nemesis.Kinds())...),
+		Args: cli.UsageArgs(cobra.MinimumNArgs(1)), ValidArgs: append(nemesis.Kinds().Names(), sceneNames(nemesis.Kinds())...),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := systems.Find(name)
 			if err != nil {
@@ -51,9 +53,9 @@ func faultsCommand() *cobra.Command {
 			return nil
 		},
 	}, &cobra.Command{
-		Use: "schema", Short: "Print the JSON schema of schedules, for editors", Args: usageArgs(cobra.NoArgs),
+		Use: "schema", Short: "Print the JSON schema of schedules, for editors", Args: cli.UsageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := asCode(cmd.OutOrStdout()).Write(nemesis.Kinds().Schema())
+			_, err := terminal.AsCode(cmd.OutOrStdout()).Write(nemesis.Kinds().Schema())
 			return err
 		},
 	})
@@ -164,7 +166,7 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 	}
 	if kind, err := kinds.Named(name); err != nil {
 		fmt.Fprint(out, "heal: ends all faults, or those of some targets or of one kind\n\nSteps of a schedule:\n")
-		fmt.Fprint(asCode(out), healSteps)
+		fmt.Fprint(terminal.AsCode(out), healSteps)
 	} else if err := showFault(ctx, out, s, kind); err != nil {
 		return err
 	}
@@ -199,7 +201,7 @@ func showMix(out io.Writer, mix nemesis.Mix, kinds nemesis.Table) error {
 		fmt.Fprintf(out, "JSON and stored runs call this scene %s.\n", mix.Name)
 	}
 	fmt.Fprint(out, "\nOne play on three nodes, as a schedule:\n")
-	return nemesis.WriteSchedule(asCode(out), steps)
+	return nemesis.WriteSchedule(terminal.AsCode(out), steps)
 }
 
 // showFault prints a fault kind's runtime support, parameters and example steps.
@@ -222,7 +224,7 @@ func showFault(ctx context.Context, out io.Writer, s systems.System, kind nemesi
 	}
 	fmt.Fprintln(out, "\nSteps of a schedule:")
 	for _, step := range append([]string{kind.Example}, kind.More...) {
-		fmt.Fprintf(asCode(out), "- %s\n", step)
+		fmt.Fprintf(terminal.AsCode(out), "- %s\n", step)
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness/proving"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/setupcheck"
@@ -103,7 +105,7 @@ func (t *faultTable) add(runtime string, r proving.Row) {
 	t.totals.Add(r)
 	row := setupcheck.NewFaultRow(runtime, t.system, r)
 	if t.json {
-		_ = json.NewEncoder(asCode(t.out)).Encode(row)
+		_ = json.NewEncoder(terminal.AsCode(t.out)).Encode(row)
 		return
 	}
 
@@ -124,14 +126,14 @@ func (t *faultTable) add(runtime string, r proving.Row) {
 	t.w.Flush()
 }
 
-// end prints the totals below the table, and returns the command's exit code as an exitStatus error.
+// end prints the totals below the table, and returns the command's exit code as an cli.ExitStatus error.
 func (t *faultTable) end(ctx context.Context) error {
 	faults, failures := textfmt.Count(t.totals.Rows, "fault"), t.totals.Failures
 	if ctx.Err() != nil {
 		if !t.json {
 			fmt.Fprintf(t.out, "\nInterrupted after %s, %d failed\n", faults, failures)
 		}
-		return exitStatus(exitUnknown)
+		return cli.ExitStatus(cli.ExitUnknown)
 	}
 
 	if !t.json {
@@ -143,7 +145,7 @@ func (t *faultTable) end(ctx context.Context) error {
 		fmt.Fprintln(t.out)
 	}
 	if failures > 0 {
-		return exitStatus(exitFailed)
+		return cli.ExitStatus(cli.ExitFailed)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/golden"
 	"senkei/internal/dev/testlevel"
 )
@@ -93,7 +94,7 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 			code, stdout, stderr := senkei(words[1:]...)
 			t.Log(command, stdout, stderr)
 			codes = append(codes, code)
-			if code == exitInvalid {
+			if code == cli.ExitInvalid {
 				require.Contains(t, stdout, "Signature: "+failures[0])
 				failures = failures[1:]
 			}
@@ -102,7 +103,7 @@ func TestGuideWorksFromAnEmptyFolder(t *testing.T) {
 			require.NoError(t, err, "%s", out)
 		}
 	}
-	require.Equal(t, []int{0, 0, exitInvalid, 0, 0, 0, exitInvalid}, codes, "%q", commands)
+	require.Equal(t, []int{0, 0, cli.ExitInvalid, 0, 0, 0, cli.ExitInvalid}, codes, "%q", commands)
 }
 
 func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {
@@ -118,7 +119,7 @@ func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {
 	// wrong runs "senkei system check" on a description, and compares the mistakes that it reports.
 	wrong := func(file string) {
 		code, stdout, stderr := senkei("system", "check", file, "--runtime", "local")
-		require.Equal(t, exitInvalid, code, stdout+stderr)
+		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		stdout = regexp.MustCompile(`senkei_[0-9a-f]+_`).ReplaceAllString(stdout, "") // the keys' random prefix
 		conclusion := regexp.MustCompile(`(?ms)^(WRONG|SUSPECT): .*`).FindString(stdout)
 		require.NotEmpty(t, conclusion, stdout)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -26,7 +28,7 @@ on another machine or in another container, unless you name them. Faults that a 
 healed first, with the commands that their run recorded.
 
 RUN is a run's folder, or the name that its containers and temporary folders have.`,
-		Args: usageArgs(cobra.ArbitraryArgs),
+		Args: cli.UsageArgs(cobra.ArbitraryArgs),
 		RunE: func(cmd *cobra.Command, runs []string) error {
 			out := cmd.OutOrStdout()
 			judge, err := runcommand.HealScope(runs)
@@ -38,7 +40,7 @@ RUN is a run's folder, or the name that its containers and temporary folders hav
 			fmt.Fprintf(out, "%s removed\n", textfmt.Count(removed, "thing"))
 			printSparedRuns(out, judge.Spared())
 			if err == nil && len(runs) > 0 && removed+len(judge.Spared()) == 0 {
-				printLine(out, "Found nothing that %s left behind. To remove what all ended runs left: senkei heal",
+				terminal.PrintLine(out, "Found nothing that %s left behind. To remove what all ended runs left: senkei heal",
 					strings.Join(runs, " or "))
 			}
 			return err
@@ -51,12 +53,12 @@ RUN is a run's folder, or the name that its containers and temporary folders hav
 func printSparedRuns(out io.Writer, spared []owner.Spared) {
 	var doubtful []string
 	for _, s := range spared {
-		printLine(out, "Left alone: run %s: %v", s.Run, s.Why)
+		terminal.PrintLine(out, "Left alone: run %s: %v", s.Run, s.Why)
 		if !errors.Is(s.Why, owner.ErrRuns) {
 			doubtful = append(doubtful, s.Run)
 		}
 	}
 	if len(doubtful) > 0 {
-		printLine(out, "To remove them anyway, if you no longer need them: %s", cmdline.Senkei("heal").Args(doubtful...))
+		terminal.PrintLine(out, "To remove them anyway, if you no longer need them: %s", cmdline.Senkei("heal").Args(doubtful...))
 	}
 }

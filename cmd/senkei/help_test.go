@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	module "senkei"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/help"
 	"senkei/internal/base/cmdline"
 )
 
@@ -20,7 +22,7 @@ func helpText(t *testing.T, topic string) string {
 	code, stdout, stderr := senkei(strings.Fields("help " + topic)...)
 	require.Zero(t, code, stderr)
 	for line := range strings.SplitSeq(stdout, "\n") {
-		require.LessOrEqual(t, utf8.RuneCountInString(line), helpWidth, line)
+		require.LessOrEqual(t, utf8.RuneCountInString(line), help.Width, line)
 	}
 	return stdout
 }
@@ -30,7 +32,11 @@ func TestHelpShowsNineCommandsAndHelpAllTheRest(t *testing.T) {
 	require.Len(t, regexp.MustCompile(`(?m)^  \w+  +[A-Z]`).FindAllString(short, -1), 9)
 	all := helpText(t, "all")
 	_, completions, _ := senkei("__complete", "")
-	for _, name := range subcommandNames(newRoot()) {
+	for _, cmd := range newRoot().Commands() {
+		if cmd.Hidden {
+			continue
+		}
+		name := cmd.Name()
 		require.Contains(t, all, "\n  "+name+" ")
 		require.Contains(t, completions, name+"\t")
 	}
@@ -43,7 +49,7 @@ func TestEveryHelpOpensWithExamplesThatParse(t *testing.T) {
 			continue
 		}
 		visible++
-		name := subcommandName(cmd)
+		name := cli.SubcommandName(cmd)
 		text := helpText(t, name)
 		require.Regexp(t, `^.+\n\nExamples:\n  senkei `, text)
 		require.NotRegexp(t, `sim, virtual|runtime virtual`, text)
@@ -52,31 +58,31 @@ func TestEveryHelpOpensWithExamplesThatParse(t *testing.T) {
 				require.NotRegexp(t, "--"+alias.Old+`[^\w-]`, text)
 			}
 		}
-		intro := introductions[name]
-		if intro.page != "" {
-			_, ok := readPage(intro.page)
-			require.True(t, ok, "%s names the page %s", name, intro.page)
+		intro := help.Introductions[name]
+		if intro.Page != "" {
+			_, ok := help.ReadPage(intro.Page)
+			require.True(t, ok, "%s names the page %s", name, intro.Page)
 		}
-		for _, e := range intro.examples {
-			line, _, _ := strings.Cut(e.command, " > ")
+		for _, e := range intro.Examples {
+			line, _, _ := strings.Cut(e.Command, " > ")
 			found, args, err := newRoot().Find(strings.Fields(line)[1:])
 			require.NoError(t, err, line)
 			require.NoError(t, found.ParseFlags(args), line)
 			require.NoError(t, found.ValidateArgs(found.Flags().Args()), line)
 		}
 	}
-	require.Len(t, introductions, visible)
+	require.Len(t, help.Introductions, visible)
 }
 
 func TestHelpPrintsEveryListedPage(t *testing.T) {
 	var listed []string
-	for _, part := range manualParts {
-		for _, page := range manualPages(newRoot(), part.dir) {
-			require.NotContains(t, listed, page.name, "two pages have one name")
-			listed = append(listed, page.name)
+	for _, part := range help.ManualParts {
+		for _, page := range help.ManualPages(newRoot(), part.Dir) {
+			require.NotContains(t, listed, page.Name, "two pages have one name")
+			listed = append(listed, page.Name)
 
-			_, stdout, _ := senkei("help", page.name)
-			require.True(t, strings.HasPrefix(stdout, "# "+page.summary), page.name)
+			_, stdout, _ := senkei("help", page.Name)
+			require.True(t, strings.HasPrefix(stdout, "# "+page.Summary), page.Name)
 		}
 	}
 
@@ -92,20 +98,11 @@ func TestHelpFindsEveryPageByItsReleasedName(t *testing.T) {
 		platforms reference-simulator replay-reference reports run-reference running schedules security
 		simulate-node simulate simulation-reference systems transactions workload-programs workloads`
 	for name := range strings.FieldsSeq(released) {
-		for _, topic := range []string{pageTopic(newRoot(), name), name + ".md", "docs/" + name + ".md"} {
+		for _, topic := range []string{help.PageTopic(newRoot(), name), name + ".md", "docs/" + name + ".md"} {
 			_, stdout, stderr := senkei("help", topic)
 			require.True(t, strings.HasPrefix(stdout, "# "), "%s: %s", topic, stderr)
 		}
 	}
-}
-
-func TestHelpPrintsOnlyTheSectionThatALinkNames(t *testing.T) {
-	const section = "## Use `tls`, or not\n```yaml\n# a comment\n```\n### Keys\n"
-	const page = "# Title\n" + section + "## Next\n"
-
-	require.Equal(t, section, pageSection(page, "use-tls-or-not"))
-	require.Equal(t, page, pageSection(page, "a-comment"))
-	require.Equal(t, page, pageSection(page, ""))
 }
 
 func TestEveryNamedHelpTopicExists(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/harness/systems/node"
@@ -38,7 +39,7 @@ func TestAHuntOnRealNodesReportsAViolation(t *testing.T) {
 
 	// The first run shows the bug. A larger budget would be spent on shrinking it.
 	code, stdout, stderr := senkei(append(quarry(t, "follower-answers"), "hunt", "--budget=45s", "--json", "--junit", junit)...)
-	require.Equal(t, exitInvalid, code, stderr)
+	require.Equal(t, cli.ExitInvalid, code, stderr)
 
 	var outcome hunt.Outcome
 	require.NoError(t, json.Unmarshal([]byte(stdout), &outcome))
@@ -72,7 +73,7 @@ func TestAHuntsBankIsDecidedAfterAnOutage(t *testing.T) {
 - {at: 3s, for: 0.7s, fault: pause, targets: all}
 - {at: 4.5s, for: 0.3s, fault: kill, targets: all}
 `)
-	opsPerKey := runsetup.DecidableOpsPerKey("bank", defaultOpsPerKey)
+	opsPerKey := runsetup.DecidableOpsPerKey("bank", runsetup.DefaultOpsPerKey)
 	code, stdout, stderr := senkei("run", "--runtime=sim", "--workload=bank", "--nodes=3", "--rate=400", "--time=7s",
 		"--seed=1", "--ops-per-key", strconv.Itoa(opsPerKey), "--schedule", schedule, "--store", t.TempDir())
 	require.Zero(t, code, stdout+stderr)

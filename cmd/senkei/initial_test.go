@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/specs"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/golden"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
@@ -25,15 +26,15 @@ func TestBadInitialValueIsRefusedWithAnExample(t *testing.T) {
 		refused := 0
 		for _, bad := range []string{`"no"`, "1.5", "-1", "0", "[null]", `["a"]`, `{"a":"b"}`, "true", "1e300"} {
 			code, stdout, stderr := senkei("check", path, "--model", m.ID, "--initial", bad)
-			if code == exitUnknown { // nothing happened
+			if code == cli.ExitUnknown { // nothing happened
 				continue
 			}
 			refused++
-			require.Equal(t, exitUsage, code, stdout+stderr)
+			require.Equal(t, cli.ExitUsage, code, stdout+stderr)
 			example := regexp.MustCompile(`such as ('[^']+'|\S+?)(,| or|\n)`).FindStringSubmatch(stderr)
 			require.NotNil(t, example, "%s %s: %s", m.ID, bad, stderr)
 			code, stdout, stderr = senkei("check", path, "--model", m.ID, "--initial", strings.Trim(example[1], "'"))
-			require.Equal(t, exitUnknown, code, "%s: %s%s", m.ID, stdout, stderr)
+			require.Equal(t, cli.ExitUnknown, code, "%s: %s%s", m.ID, stdout, stderr)
 		}
 		if refused == 0 {
 			require.Contains(t, anything, m.ID)
@@ -80,12 +81,12 @@ func TestInitialParsesKeysAndValues(t *testing.T) {
 func TestCertificateRecordsInitialValues(t *testing.T) {
 	s := newTranscript(t)
 	path, cert := "testdata/certificates/register.jsonl", filepath.Join(t.TempDir(), "c")
-	s.senkei(exitInvalid, "check", path, "--initial", "17", "--certificate", cert)
+	s.senkei(cli.ExitInvalid, "check", path, "--initial", "17", "--certificate", cert)
 	for _, args := range [][]string{nil, {"--initial", "17"}, {"--initial", "a=17", "--initial", "b=17"}} {
 		s.senkei(0, append([]string{"verify", path, cert}, args...)...)
 	}
-	s.senkei(exitInvalid, "verify", path, cert, "--initial", "18")
-	s.senkei(exitUsage, "verify", path, cert, "--initial", "c=17")
+	s.senkei(cli.ExitInvalid, "verify", path, cert, "--initial", "18")
+	s.senkei(cli.ExitUsage, "verify", path, cert, "--initial", "c=17")
 }
 
 // The certificates were written by commit 0ade458.
@@ -104,7 +105,7 @@ func TestConvertWritesInitialValues(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, h.Ops, 4)
 	require.Equal(t, history.Input{F: history.Write, Key: "a", Value: "17"}, h.Ops[0].In)
-	newTranscript(t).senkei(exitInvalid, "check", out)
+	newTranscript(t).senkei(cli.ExitInvalid, "check", out)
 }
 
 func TestConvertWritesAFirstWriteOnlyToRegisters(t *testing.T) {
@@ -123,7 +124,7 @@ func TestConvertWritesAFirstWriteOnlyToRegisters(t *testing.T) {
 		require.NoError(t,
 			os.WriteFile(path, []byte(`{"process":0,"type":"invoke","f":"`+c.f+`","value":`+c.value+"}\n"), 0o600))
 		if c.refused {
-			stdout, _ := s.senkei(exitUsage, "convert", path, "--initial", c.initial)
+			stdout, _ := s.senkei(cli.ExitUsage, "convert", path, "--initial", c.initial)
 			require.Empty(t, stdout, c)
 		} else {
 			s.senkei(0, "convert", path, "--initial", c.initial)
@@ -139,11 +140,11 @@ func TestVerifyComparesTheInitialValuesOfTransactions(t *testing.T) {
 	}{
 		{`["r","a",17],["r","b",17]`, []string{"--initial=17"}, map[string]int{
 			"": 0, "17": 0, "a=17 b=17": 0, `{"a":17,"b":17}`: 0,
-			"18": exitInvalid, "a=17": exitInvalid, "null": exitInvalid, "c=17": exitUsage,
+			"18": cli.ExitInvalid, "a=17": cli.ExitInvalid, "null": cli.ExitInvalid, "c=17": cli.ExitUsage,
 		}},
-		{`["r","a",null]`, nil, map[string]int{"null": 0, "17": exitInvalid}},
-		{`["r","a",[1,2]]`, []string{"--initial=[1,2]"}, map[string]int{"a=[1,2]": 0, "[2,1]": exitInvalid}},
-		{`["r","a",[]],["append","a",1]`, nil, map[string]int{"[]": 0, "[2]": exitInvalid}},
+		{`["r","a",null]`, nil, map[string]int{"null": 0, "17": cli.ExitInvalid}},
+		{`["r","a",[1,2]]`, []string{"--initial=[1,2]"}, map[string]int{"a=[1,2]": 0, "[2,1]": cli.ExitInvalid}},
+		{`["r","a",[]],["append","a",1]`, nil, map[string]int{"[]": 0, "[2]": cli.ExitInvalid}},
 	} {
 		path := writeTempFile(t, `{"type":"ok","process":0,"f":"txn","value":[`+c.reads+"]}\n")
 		cert := filepath.Join(t.TempDir(), "c")

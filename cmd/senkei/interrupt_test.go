@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/golden"
 	"senkei/harness"
 )
@@ -46,7 +47,7 @@ func TestReadingASilentPipeCanBeInterrupted(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		time.AfterFunc(50*time.Millisecond, interrupt)
 		code, stderr := runUntilCancelled(t, ctx, args...)
-		require.Equal(t, exitUnknown, code, stderr)
+		require.Equal(t, cli.ExitUnknown, code, stderr)
 	}
 	left, err := os.ReadDir(".")
 	require.NoError(t, err)
@@ -57,7 +58,7 @@ func TestCheckTimeIncludesReading(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, syscall.Mkfifo("pipe", 0o644))
 	code, _, stderr := senkei("check", "pipe", "--check-time", "50ms")
-	require.Equal(t, exitUnknown, code, stderr)
+	require.Equal(t, cli.ExitUnknown, code, stderr)
 }
 
 func TestInterruptedCheckKeepsTheEarlierResult(t *testing.T) {
@@ -70,7 +71,7 @@ func TestInterruptedCheckKeepsTheEarlierResult(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	code, stderr = runUntilCancelled(t, ctx, "check", dir+"/latest")
-	require.Equal(t, exitUnknown, code, stderr)
+	require.Equal(t, cli.ExitUnknown, code, stderr)
 	after, err := os.ReadFile(dir + "/latest/result.json")
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
@@ -82,7 +83,7 @@ func TestEveryFileGetsTheReport(t *testing.T) {
 	require.NoError(t, os.WriteFile("h.jsonl", []byte(stale), 0o644))
 	s := newTranscript(t)
 	for range 2 { // it replaces its own report
-		s.senkei(exitInvalid, "check", "h.jsonl", "--report", "out.html")
+		s.senkei(cli.ExitInvalid, "check", "h.jsonl", "--report", "out.html")
 	}
 	page, err := os.ReadFile("out.html")
 	require.NoError(t, err)
@@ -93,7 +94,7 @@ func TestEveryFileGetsTheReport(t *testing.T) {
 	_, path, found := strings.Cut(stdout, "Report: ")
 	require.True(t, found, stdout)
 	require.FileExists(t, strings.TrimSpace(path))
-	s.senkei(exitUsage, "check", "h.jsonl", "--report", "h.jsonl")
+	s.senkei(cli.ExitUsage, "check", "h.jsonl", "--report", "h.jsonl")
 }
 
 func TestDamagedResultErrorNamesTheRemedy(t *testing.T) {
@@ -102,7 +103,7 @@ func TestDamagedResultErrorNamesTheRemedy(t *testing.T) {
 		"", "{}", "[]", "null", `{"verdict":"fine"}`, `{"verdict":"valid"}`, `{"hello":"world"}`,
 	} {
 		require.NoError(t, os.WriteFile(string(dir)+"/result.json", []byte(content), 0o644))
-		stdout, _ := s.senkei(exitUsage, "view", string(dir))
+		stdout, _ := s.senkei(cli.ExitUsage, "view", string(dir))
 		require.Empty(t, stdout)
 	}
 }
@@ -112,7 +113,7 @@ func TestInterruptedSweepPrintsItsTally(t *testing.T) {
 	time.AfterFunc(300*time.Millisecond, interrupt)
 	var out, errs bytes.Buffer
 	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--store", t.TempDir()}, &out, &errs)
-	require.Equal(t, exitUnknown, code, errs.String())
+	require.Equal(t, cli.ExitUnknown, code, errs.String())
 	require.Regexp(t, `\nUNKNOWN: interrupted after \d+ of 1000000 runs\n`, out.String())
 	require.Contains(t, out.String(), "under way are neither counted nor kept")
 }
@@ -122,7 +123,7 @@ func TestSweepWithoutAFinishedRunDoesNotSayThatNoneFailed(t *testing.T) {
 	interrupt()
 	var out, errs bytes.Buffer
 	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--store", t.TempDir()}, &out, &errs)
-	require.Equal(t, exitUnknown, code, errs.String())
+	require.Equal(t, cli.ExitUnknown, code, errs.String())
 	require.Contains(t, out.String(), ": none finished\n")
 }
 
@@ -140,7 +141,7 @@ func TestInterruptDoesNotWaitForUserNodes(t *testing.T) {
 			}
 		}()
 		code, stderr := runUntilCancelled(t, ctx, "sim", "--node", "sh node.sh", "--nodes", "1", "--profile", "write")
-		require.Equal(t, exitUnknown, code, stderr)
+		require.Equal(t, cli.ExitUnknown, code, stderr)
 		require.NoDirExists(t, "store", "a run that was cut short is no finding")
 	}
 }
@@ -157,12 +158,12 @@ func (sweepEndMarker) Write(p []byte) (int, error) {
 
 func TestInterruptDoesNotWaitForAUserNodeThatHangsWhileShrinking(t *testing.T) {
 	code, stdout := interruptShrinking(t)
-	require.Equal(t, exitInvalid, code, stdout)
+	require.Equal(t, cli.ExitInvalid, code, stdout)
 }
 
 func TestUnknownStaysUnknownIfShrinkingIsInterrupted(t *testing.T) {
 	code, stdout := interruptShrinking(t, "--check-time", "1ns", "--blind")
-	require.Equal(t, exitUnknown, code, stdout)
+	require.Equal(t, cli.ExitUnknown, code, stdout)
 }
 
 // interruptShrinking simulates a node that gives wrong answers and hangs during shrinking, and interrupts it there.
@@ -214,7 +215,7 @@ func TestInterruptedCommandsPrintASummary(t *testing.T) {
 		{"matrix", "--runtimes", "sim", "--store", dir},
 	} {
 		var out, errs bytes.Buffer
-		require.Equal(t, exitUnknown, execute(interrupted, args, &out, &errs), "%v: %s", args, errs.String())
+		require.Equal(t, cli.ExitUnknown, execute(interrupted, args, &out, &errs), "%v: %s", args, errs.String())
 		golden.Says(t, fmt.Sprint(args[0], ": ", regexp.MustCompile(`of \d+`).ReplaceAllString(out.String(), "of all")))
 	}
 }
@@ -226,6 +227,6 @@ func TestInterruptedCommandRemovesItsNodes(t *testing.T) {
 		50*time.Millisecond, "nodes start")
 	require.NoError(t, try.Process.Signal(os.Interrupt))
 	_ = try.Wait()
-	require.Equal(t, exitUnknown, try.ProcessState.ExitCode())
+	require.Equal(t, cli.ExitUnknown, try.ProcessState.ExitCode())
 	require.Empty(t, leftovers(t, try.Process.Pid, false))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/isolation"
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // transactions holds small histories in every transaction format, each with the strongest levels
@@ -146,7 +147,7 @@ func TestIsolationVerdictsAreRightAndCertified(t *testing.T) {
 			if strings.Contains(row.text, "append") && slices.Contains(ofRegisters, l) {
 				continue
 			}
-			want := exitUnknown // the history is inconclusive
+			want := cli.ExitUnknown // the history is inconclusive
 			switch {
 			case slices.ContainsFunc(row.allow, func(is isolation.Level) bool { return is.Implies(l) }):
 				want = 0
@@ -156,7 +157,7 @@ func TestIsolationVerdictsAreRightAndCertified(t *testing.T) {
 			code, stdout, stderr := senkei("check", path, "--level", string(l), "--certificate", proof)
 			require.Equal(t, want, code, "%s by %s: %s%s", row.name, l, stdout, stderr)
 			code, stdout, stderr = senkei("verify", path, proof)
-			require.Equal(t, want&exitUnknown, code, "%s by %s: %s%s", row.name, l, stdout, stderr)
+			require.Equal(t, want&cli.ExitUnknown, code, "%s by %s: %s%s", row.name, l, stdout, stderr)
 		}
 	}
 }
@@ -170,31 +171,31 @@ func writeTempFile(t *testing.T, text string) string {
 
 func TestCheckListsAllowedIsolationLevels(t *testing.T) {
 	s := newTranscript(t)
-	s.senkei(exitInvalid, "check", writeTempFile(t, doctors))
+	s.senkei(cli.ExitInvalid, "check", writeTempFile(t, doctors))
 	s.senkei(0, "check", writeTempFile(t, counted))
 }
 
 func TestLevelFlagNeedsTransactions(t *testing.T) {
 	s := newTranscript(t)
-	s.senkei(exitUsage, "check", writeTempFile(t, counted), "--level", "chaos")
+	s.senkei(cli.ExitUsage, "check", writeTempFile(t, counted), "--level", "chaos")
 	path := filepath.Join(t.TempDir(), "register.jsonl")
 	require.NoError(t,
 		os.WriteFile(path,
 			[]byte(`{"process":1,"type":"invoke","f":"read"}`+"\n"+`{"process":1,"type":"ok","f":"read","value":1}`+
 				"\n"), 0o600))
-	s.senkei(exitUsage, "check", path, "--level", "serializable")
+	s.senkei(cli.ExitUsage, "check", path, "--level", "serializable")
 }
 
 func TestTransactionCertificateVerifiesOnlyItsHistory(t *testing.T) {
 	proof := filepath.Join(t.TempDir(), "certificate")
 	path := writeTempFile(t, doctors)
 	s := newTranscript(t)
-	s.senkei(exitInvalid, "check", path, "--certificate", proof)
+	s.senkei(cli.ExitInvalid, "check", path, "--certificate", proof)
 	s.senkei(0, "verify", path, proof)
-	s.senkei(exitInvalid, "verify", writeTempFile(t, counted), proof)
+	s.senkei(cli.ExitInvalid, "verify", writeTempFile(t, counted), proof)
 	register := filepath.Join(t.TempDir(), "register.jsonl")
 	require.NoError(t, os.WriteFile(register, []byte(valid), 0o600))
-	s.senkei(exitInvalid, "verify", register, proof)
+	s.senkei(cli.ExitInvalid, "verify", register, proof)
 }
 
 func TestTransactionalRunGetsACertificate(t *testing.T) {
@@ -226,5 +227,5 @@ func TestTransactionalRunGetsACertificate(t *testing.T) {
 		require.Equal(t, row.verified, code, "%s%s", stdout, stderr)
 		require.Contains(t, stdout, row.proved)
 	}
-	newTranscript(t).senkei(exitInvalid, "check", dir, "--level", "session-snapshot-isolation")
+	newTranscript(t).senkei(cli.ExitInvalid, "check", dir, "--level", "session-snapshot-isolation")
 }

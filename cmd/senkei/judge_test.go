@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
@@ -28,7 +29,7 @@ func requireCheckAgrees(t *testing.T, command []string, nodeArgs ...string) stri
 	run := filepath.Join(store, "latest")
 
 	code, _, stderr = senkei("check", run, "--check-time", "1ns")
-	require.Equal(t, exitUnknown, code, stderr)
+	require.Equal(t, cli.ExitUnknown, code, stderr)
 	code, checked, stderr := senkei("check", run, "--json")
 	require.Zero(t, code, stderr)
 	require.Equal(t, withoutPorcupinesProgress(t, ran), withoutPorcupinesProgress(t, checked))
@@ -55,7 +56,7 @@ func TestRunAndCheckAgreeOnEveryWorkload(t *testing.T) {
 				"--nemesis kill --workload "+w.Name))
 			proof := filepath.Join(t.TempDir(), "proof")
 			code, _, stderr := senkei("check", run, "--certificate", proof)
-			if code == exitUsage {
+			if code == cli.ExitUsage {
 				require.Contains(t, stderr, "no model")
 				return
 			}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 func TestJUnitFileMatchesTheExitCode(t *testing.T) {
@@ -23,8 +25,8 @@ func TestJUnitFileMatchesTheExitCode(t *testing.T) {
 		counts string
 	}{
 		{[]string{"sim", "--seeds", "1-2", "--jobs", "1"}, 0, `tests="1" failures="0" errors="0"`},
-		{[]string{"run", "--nodes", "99"}, exitUsage, `tests="1" failures="0" errors="1"`},
-		{[]string{"check", "stale.jsonl"}, exitInvalid, `tests="1" failures="1" errors="0"`},
+		{[]string{"run", "--nodes", "99"}, cli.ExitUsage, `tests="1" failures="0" errors="1"`},
+		{[]string{"check", "stale.jsonl"}, cli.ExitInvalid, `tests="1" failures="1" errors="0"`},
 		{
 			[]string{"run", "--runtime", "sim", "--time", "500ms", "--nemesis", "none", "--seed", "1"}, 0,
 			`tests="1" failures="0" errors="0"`,
@@ -52,7 +54,7 @@ func TestOldJUnitFileIsGoneBeforeTheCommandStarts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	code, _, stderr := senkei("sim", "--seeds", "1", "--jobs", "1", "--junit", "junit.xml")
 	require.Zero(t, code, stderr)
-	cmd := withJUnit(&cobra.Command{Use: "run", RunE: func(*cobra.Command, []string) error {
+	cmd := cli.WithJUnit(&cobra.Command{Use: "run", RunE: func(*cobra.Command, []string) error {
 		text, err := os.ReadFile("junit.xml")
 		require.Contains(t, string(text), `errors="1"`, "what a kill would leave")
 		return err
@@ -72,7 +74,7 @@ func TestSummaryNamesTheErrorOfTheLastRun(t *testing.T) {
 	}
 	require.Contains(t, summaryAfter(0), "**Valid")
 	for _, flags := range [][]string{{"--nodes", "99"}, {"--no-such-flag"}} {
-		summary := summaryAfter(exitUsage, flags...)
+		summary := summaryAfter(cli.ExitUsage, flags...)
 		require.Contains(t, summary, flags[0])
 		require.NotContains(t, summary, "Valid")
 	}
@@ -90,12 +92,12 @@ func TestSummaryOfAHuntThatCouldNotStartIsNoPass(t *testing.T) {
 	}
 	for _, mistake := range []string{"missing.yaml", "--no-such-flag", "--budget=1s"} {
 		require.Contains(t, summaryAfter(0, "sim --seeds 1 --jobs 1"), "### senkei sim passed\n")
-		summary := summaryAfter(exitUsage, "hunt "+mistake)
+		summary := summaryAfter(cli.ExitUsage, "hunt "+mistake)
 		require.Contains(t, summary, "### senkei hunt came to no verdict\n")
 		require.Contains(t, summary, strings.TrimSuffix(mistake, "=1s"))
 	}
 
 	code, _, stderr := senkei("view", "junit.xml")
-	require.Equal(t, exitUsage, code)
+	require.Equal(t, cli.ExitUsage, code)
 	require.Contains(t, stderr, "--markdown")
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -48,7 +49,7 @@ func TestLabDifferenceIsJudgedByClusters(t *testing.T) {
 
 	solve("r.log.commitTo(index)", "r.log.commitTo(index)\nr.lead.heartbeatDue = true") // announces each commit
 	code, output, text := senkei("lab", "check", dir, "--seeds", "")
-	require.Equal(t, exitUnknown, code, output+text)
+	require.Equal(t, cli.ExitUnknown, code, output+text)
 	code, output, text = senkei("lab", "check", dir, "--seeds", "1-5")
 	require.Zero(t, code, output+text)
 	require.Contains(t, output, "note: your code acts unlike the real code")
@@ -56,6 +57,6 @@ func TestLabDifferenceIsJudgedByClusters(t *testing.T) {
 
 	solve("Commit: r.log.commit", "Commit: 0") // followers never commit
 	code, output, text = senkei("lab", "check", dir, "--seeds", "1-5")
-	require.Equal(t, exitInvalid, code, output+text)
+	require.Equal(t, cli.ExitInvalid, code, output+text)
 	require.Contains(t, output, "where it begins to differ. An entry is appended everywhere and committed")
 }

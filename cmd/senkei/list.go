@@ -6,38 +6,25 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker/specs"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/converge"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/workloads"
 )
 
-// This file holds listCommand, and the simple commands that are built on it: workloads, systems and version.
-
-// listCommand returns a command that takes no arguments and prints a table. The write function prints tab-separated
-// columns, and the command aligns them.
-func listCommand(name, short string, write func(ctx context.Context, w io.Writer) error) *cobra.Command {
-	return &cobra.Command{
-		Use: name, Short: short, Args: usageArgs(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
-			if err := write(cmd.Context(), w); err != nil {
-				return err
-			}
-			return w.Flush()
-		},
-	}
-}
+// This file implements the commands that print a list: workloads, systems, models and version.
 
 func workloadsCommand() *cobra.Command {
 	const short = "List the workloads: what clients do, and how it is judged"
-	return listCommand("workloads", short, func(_ context.Context, w io.Writer) error {
+	return cli.ListCommand("workloads", short, func(_ context.Context, w io.Writer) error {
 		for _, workload := range workloads.All() {
 			functions := textfmt.JoinNames(workload.Functions, func(f history.Func) string { return string(f) })
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", workload.Name, functions, workload.Property.Name(), workload.Summary)
@@ -55,7 +42,7 @@ func workloadsCommand() *cobra.Command {
 
 func systemsCommand() *cobra.Command {
 	const short = "List the stores that can be tested, with their promises, runtimes and operations"
-	return listCommand("systems", short, func(_ context.Context, w io.Writer) error {
+	return cli.ListCommand("systems", short, func(_ context.Context, w io.Writer) error {
 		for _, s := range systems.All() {
 			able := slices.DeleteFunc(runtimes.For(s), func(r runtimes.Runtime) bool {
 				// For an existing cluster, which Senkei only connects to, never filter a runtime out. The check
@@ -74,7 +61,7 @@ func systemsCommand() *cobra.Command {
 }
 
 func versionCommand() *cobra.Command {
-	return listCommand("version", "Print the version", func(_ context.Context, w io.Writer) error {
+	return cli.ListCommand("version", "Print the version", func(_ context.Context, w io.Writer) error {
 		_, err := fmt.Fprintf(w, "senkei %s\n", versionText())
 		return err
 	})
@@ -94,4 +81,21 @@ func describeObjects(s systems.System) string {
 		}
 	}
 	return strings.Join(all, "; ")
+}
+
+func modelsCommand() *cobra.Command {
+	const short = "List the models that a history file can be judged by"
+	return cli.ListCommand("models", short, func(_ context.Context, w io.Writer) error {
+		for _, m := range specs.All() {
+			also := ""
+			if len(m.Aliases) > 0 {
+				also = "also " + textfmt.JoinNames(m.Aliases, func(name string) string { return name })
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\n", m.ID, m.Summary, also)
+		}
+		for _, m := range converge.Models() {
+			fmt.Fprintf(w, "%s\t%s\t\n", m.ID, m.Summary)
+		}
+		return nil
+	})
 }

@@ -1,15 +1,15 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 func TestALinkNamedMaelstromIsTheCommand(t *testing.T) {
@@ -40,38 +40,10 @@ func TestMaelstromRefusesBadFlags(t *testing.T) {
 		"--consistency-models": {"-w", "txn-list-append", "--consistency-models", "strong"},
 	} {
 		code, _, stderr := senkei(append([]string{"maelstrom", "test", "--bin", program}, flags...)...)
-		require.Equal(t, exitUsage, code, flags)
+		require.Equal(t, cli.ExitUsage, code, flags)
 		require.Contains(t, stderr, want)
 	}
 	require.NoDirExists(t, "store")
-}
-
-func TestNodesAreNamedAsInMaelstrom(t *testing.T) {
-	t.Chdir(t.TempDir())
-	require.NoError(t, os.WriteFile("names", []byte("\ufeffa\r\nb\r\n"), 0o644))
-	for want, args := range map[string][]string{
-		"[n1 n2 n3 n4 n5]": nil,
-		"[n1]":             {"--nodes", "n1"},
-		"[n0 n1]":          {"--nodes", "a", "--node-count", "2"},
-		"[a b d e f g]":    {"-n", "f", "--node", "g", "--nodes", "d, e", "--nodes-file", "names"},
-	} {
-		var f maelstromFlags
-		cmd := &cobra.Command{}
-		f.add(cmd)
-		require.NoError(t, cmd.ParseFlags(args))
-		names, err := f.nodeNames()
-		require.NoError(t, err)
-		require.Equal(t, want, fmt.Sprint(names))
-	}
-}
-
-func TestAPastedDashGetsAWarning(t *testing.T) {
-	var stderr strings.Builder
-	cmd := &cobra.Command{}
-	cmd.SetErr(&stderr)
-	require.NoError(t, cmd.ParseFlags([]string{"–-nemesis", "partition", "—rate", "-", "--", "–own"}))
-	warnOfPastedDashes(cmd, cmd.Flags().Args())
-	require.Regexp(t, `^Warning: "–-nemesis" looks like a flag.*\nWarning: "—rate" .*\n$`, stderr.String())
 }
 
 // sameIDNode answers every generate with its first argument.
@@ -97,13 +69,13 @@ func TestAMaelstromRunCanBeCheckedAndViewed(t *testing.T) {
 	} {
 		code, stdout, stderr := senkei(args...)
 		if args[0] != "view" {
-			require.Equal(t, exitInvalid, code, stdout+stderr)
+			require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		}
 		require.Contains(t, stdout, "42 was given twice", stderr)
 		require.Contains(t, stdout, "Messages per operation: 0.00")
 		require.Contains(t, stdout, "--workload unique-ids --seed 1 -- 42")
 	}
 	code, _, stderr := senkei("run", "--replay", filepath.Join("store", "latest"))
-	require.Equal(t, exitUsage, code)
+	require.Equal(t, cli.ExitUsage, code)
 	require.Contains(t, stderr, "senkei maelstrom test")
 }

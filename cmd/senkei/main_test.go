@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 )
@@ -98,7 +99,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 		{"compose", "--nodes", "10"},
 		{"compose", "--file", "mine.yml"},
 	} {
-		_, stderr := s.senkei(exitUsage, args...)
+		_, stderr := s.senkei(cli.ExitUsage, args...)
 		require.NotEmpty(t, stderr)
 	}
 	require.NoDirExists(t, "store", "a refused run left something behind")
@@ -107,7 +108,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 func TestUnsupportedDockerRunRecordsNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock")
-	newTranscript(t).senkei(exitUsage, "run", "--runtime", "docker")
+	newTranscript(t).senkei(cli.ExitUsage, "run", "--runtime", "docker")
 	require.NoDirExists(t, "store")
 }
 
@@ -127,7 +128,7 @@ func TestCheckExitCodeIsTheVerdict(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		code       int
-	}{{"valid", valid, 0}, {"stale", stale, 1}, {"empty", "", 2}, {"damaged", valid + "{\"process\":3,\n", exitUsage}} {
+	}{{"valid", valid, 0}, {"stale", stale, 1}, {"empty", "", 2}, {"damaged", valid + "{\"process\":3,\n", cli.ExitUsage}} {
 		require.NoError(t, os.WriteFile(c.name+".jsonl", []byte(c.text), 0o644))
 		s.senkei(c.code, "check", c.name+".jsonl")
 	}
@@ -156,15 +157,15 @@ func TestCheckAppliesAModelToEveryFormat(t *testing.T) {
 	}{
 		{"queue", queue, "fifo-queue", 0},
 		{"delivered twice", queue + twice, "unordered-queue", 1},
-		{"delivered once", queue, "register", exitUsage},
+		{"delivered once", queue, "register", cli.ExitUsage},
 		{"lost", set, "g-set", 1},
-		{"mixed", set + `{"process":1,"type":"invoke","f":"acquire"}`, "set", exitUsage},
-		{"keyed", `{:process 0, :type :invoke, :f :write, :value [1 2]}`, "register", exitUsage},
+		{"mixed", set + `{"process":1,"type":"invoke","f":"acquire"}`, "set", cli.ExitUsage},
+		{"keyed", `{:process 0, :type :invoke, :f :write, :value [1 2]}`, "register", cli.ExitUsage},
 	} {
 		require.NoError(t, os.WriteFile(c.name, []byte(c.text), 0o644))
 		s.senkei(c.code, "check", "--model", c.model, c.name)
 	}
-	s.senkei(exitUnknown, "check", "--keyed", "--format", "edn", "keyed") // one write of unknown outcome proves nothing
+	s.senkei(cli.ExitUnknown, "check", "--keyed", "--format", "edn", "keyed") // one write of unknown outcome proves nothing
 }
 
 func TestConvertRoundTrips(t *testing.T) {
@@ -180,7 +181,7 @@ func TestConvertRoundTrips(t *testing.T) {
 	code, after, stderr := senkei("convert", there)
 	require.Zero(t, code, stderr)
 	require.Equal(t, before, after)
-	newTranscript(t).senkei(exitUsage, "convert", "--to", "porcupine-kv", path)
+	newTranscript(t).senkei(cli.ExitUsage, "convert", "--to", "porcupine-kv", path)
 }
 
 func TestJSONIsOneDocument(t *testing.T) {
@@ -230,7 +231,7 @@ func TestRunCanBeViewedAndRechecked(t *testing.T) {
 	require.JSONEq(t, string(before), string(after))
 	for _, flag := range []string{"--ignore=shard", "--unpack-ratio=5"} {
 		code, _, stderr = senkei("check", latest, flag)
-		require.Equal(t, exitUsage, code, stderr)
+		require.Equal(t, cli.ExitUsage, code, stderr)
 		require.Contains(t, stderr, "which are for history files")
 	}
 	cert := filepath.Join(store, "run.cert")
@@ -249,12 +250,12 @@ func TestFaultsShowsRuntimeSupport(t *testing.T) {
 		require.Less(t, len(line), 62, "it fits 60 columns")
 	}
 	s.senkei(0, "faults", "show", "replace", "kill")
-	s.senkei(exitUsage, "faults", "show", "kil")
+	s.senkei(cli.ExitUsage, "faults", "show", "kil")
 }
 
 func TestFaultsSuggestsTheSceneThatWasMisspelt(t *testing.T) {
 	code, _, stderr := senkei("faults", "show", "kill-all-twise")
-	require.Equal(t, exitUsage, code)
+	require.Equal(t, cli.ExitUsage, code)
 	require.Contains(t, stderr, "kill-all-twice?")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/golden"
 )
 
@@ -28,7 +29,7 @@ func TestMatrixSkipsUnsupportedCellsAndResumes(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	text := string(out)
 	code := cmd.ProcessState.ExitCode()
-	require.Contains(t, []int{0, exitUnknown}, code, "%v: %s", err, text) // two seconds may be too short for a fault
+	require.Contains(t, []int{0, cli.ExitUnknown}, code, "%v: %s", err, text) // two seconds may be too short for a fault
 	// The verdicts of the other keys depend on how much time they got.
 	_, refused, _ := strings.Cut(text, "[5/6] ")
 	refused, _, _ = strings.Cut(refused, "[6/6] ")
@@ -49,7 +50,7 @@ func TestMatrixRejectsUnknownNamesUpFront(t *testing.T) {
 	for _, args := range [][]string{
 		{"--systems", "oracle", "--seeds", "1"}, {"--faults", "none", "--faults", "fire"}, {"--seeds", "9-3"}, {"m.yaml"}, {"none.yaml"}, {"--junit", "m.yaml"},
 	} {
-		s.senkei(exitUsage, append([]string{"matrix"}, args...)...)
+		s.senkei(cli.ExitUsage, append([]string{"matrix"}, args...)...)
 	}
 	require.NoDirExists(t, "store")
 }
@@ -85,11 +86,11 @@ HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
 		return cmd.ProcessState.ExitCode(), string(out)
 	}
 	code, output := runWith(server)
-	require.Contains(t, []int{0, exitUnknown}, code, output) // a second may be too short to prove anything
+	require.Contains(t, []int{0, cli.ExitUnknown}, code, output) // a second may be too short to prove anything
 	_, output = runWith(server)
 	require.Contains(t, output, "run before")
 
 	code, output = runWith("raise SystemExit(3)")
 	require.NotContains(t, output, "run before")
-	require.Equal(t, exitFailed, code, output)
+	require.Equal(t, cli.ExitFailed, code, output)
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 func TestOutputNeverOverwritesAnInput(t *testing.T) {
@@ -20,9 +22,9 @@ func TestOutputNeverOverwritesAnInput(t *testing.T) {
 		{"check", "h.jsonl", "--certificate"}, {"convert", "h.jsonl", "--to", "edn", "-o"},
 	} {
 		for _, out := range []string{"h.jsonl", filepath.Join(".", "h.jsonl"), "hard", "soft", "notes", "."} {
-			s.senkei(exitUsage, append(command, out)...)
+			s.senkei(cli.ExitUsage, append(command, out)...)
 		}
-		s.senkei(exitDiskFull, append(command, "/dev/full")...)
+		s.senkei(cli.ExitDiskFull, append(command, "/dev/full")...)
 	}
 	history, err := os.ReadFile("h.jsonl")
 	require.NoError(t, err)
@@ -39,10 +41,10 @@ func TestConvertIsAtomic(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, stdout, string(written))
 	code, stdout, stderr = senkei("convert", "h.jsonl", "--to", "porcupine-etcd", "-o", "h.log")
-	require.Equal(t, exitUsage, code, stderr)
+	require.Equal(t, cli.ExitUsage, code, stderr)
 	require.Empty(t, stdout)
 	require.NoFileExists(t, "h.log")
 	code, stdout, _ = senkei("convert", "h.jsonl", "--to", "porcupine-etcd")
-	require.Equal(t, exitUsage, code)
+	require.Equal(t, cli.ExitUsage, code)
 	require.Empty(t, stdout)
 }

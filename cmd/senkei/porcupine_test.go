@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // Porcupine's tests state whether each of its histories is linearizable. The
@@ -62,7 +64,7 @@ func TestPorcupineHistoriesGetTheExpectedVerdicts(t *testing.T) {
 		require.Equal(t, code, got, "%s: %s%s", file, stdout, stderr)
 		got, stdout, stderr = senkei("verify", path, cert)
 		if file == "kv/c50-bad.txt" { // no time was left for its other keys
-			require.Contains(t, []int{0, exitUnknown}, got, "%s: %s%s", file, stdout, stderr)
+			require.Contains(t, []int{0, cli.ExitUnknown}, got, "%s: %s%s", file, stdout, stderr)
 		} else {
 			require.Zero(t, got, "%s: %s%s", file, stdout, stderr)
 		}

@@ -9,6 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 )
 
@@ -30,7 +33,7 @@ func readmeVerdicts(t *testing.T) map[string][]string {
 			command = line[2:]
 		case last >= 0 && continuesLine(shown[last], line):
 			shown[last] += " " + strings.TrimSpace(line)
-		case last >= 0 || colourVerdict(line) != line:
+		case last >= 0 || terminal.ColourVerdict(line) != line:
 			verdicts[command] = append(shown, line)
 		}
 	}
@@ -38,7 +41,7 @@ func readmeVerdicts(t *testing.T) map[string][]string {
 }
 
 func continuesLine(first, next string) bool {
-	return wrapLine(first+" "+strings.TrimSpace(next), verdictColumns) == wrapLine(first, verdictColumns)+"\n"+next
+	return terminal.WrapLine(first+" "+strings.TrimSpace(next), verdict.Columns) == terminal.WrapLine(first, verdict.Columns)+"\n"+next
 }
 
 // shapeMasks replace the figures and names of a verdict, in this order.
@@ -76,9 +79,9 @@ func verdictOfRun(t *testing.T, dir harness.Dir) []string {
 	cmd.SetContext(t.Context())
 	cmd.SetOut(&out)
 	require.NoError(t, cmd.Flags().Set("runtime", "auto"))
-	result, err := judgeAfterRun(cmd, dir, defaultLimits())
+	result, err := cli.CheckAfterRun(cmd, dir, cli.DefaultLimits())
 	require.NoError(t, err)
-	require.Equal(t, exitWith(result.ExitCode), new(runFlags).reportResult(cmd, "node", result, dir))
+	require.Equal(t, cli.ExitWith(result.ExitCode), new(runFlags).reportResult(cmd, "node", result, dir))
 	return strings.Split(strings.TrimSpace(out.String()), "\n")
 }
 

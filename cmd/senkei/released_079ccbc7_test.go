@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/check/diagnosis"
@@ -57,7 +58,7 @@ func TestAReleasedDiagnosisReachesTheReport(t *testing.T) {
 	require.Equal(t, diagnosis.Fault, why.Found)
 
 	require.NoError(t, os.Remove(dir.BugReport()))
-	requireExit(t, exitInvalid, "check", string(dir))
+	requireExit(t, cli.ExitInvalid, "check", string(dir))
 	for _, report := range []string{dir.Report(), dir.BugReport()} {
 		text, err := os.ReadFile(report)
 		require.NoError(t, err)
@@ -92,7 +93,7 @@ func requireSameCoverage(t *testing.T, author string) {
 			folder := strings.TrimPrefix(release, "0ade458") // the first release has no folder of its own
 			unpackRelease(t, filepath.Join(archives, folder, "stored.tar.gz"))
 
-			requireExit(t, exitInvalid, "check", run)
+			requireExit(t, cli.ExitInvalid, "check", run)
 			result, err := harness.Dir(run).ReadResult()
 			require.NoError(t, err)
 			violations := slices.DeleteFunc(result.Failures, func(f signature.Failure) bool { return !f.Signature.IsViolation() })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/run/experiment"
 )
@@ -48,5 +49,5 @@ func TestAReleasedProbeIsChecked(t *testing.T) {
 
 	falsified := strings.Replace(string(stored), read+"null", read+"999", 1)
 	require.NoError(t, os.WriteFile(path, []byte(falsified), 0o644))
-	require.Contains(t, requireExit(t, exitInvalid, "check", "runs/triggered"), "a wrong answer after the final reads")
+	require.Contains(t, requireExit(t, cli.ExitInvalid, "check", "runs/triggered"), "a wrong answer after the final reads")
 }

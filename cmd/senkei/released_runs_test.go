@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/virtual/overlay"
@@ -104,7 +105,7 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 			unpackRelease(t, archiveOf(c.release))
 			t.Chdir(c.dir)
 			code, stdout, stderr := senkei(strings.Fields(c.command)...)
-			require.Equal(t, exitInvalid, code, "%s%s", stdout, stderr)
+			require.Equal(t, cli.ExitInvalid, code, "%s%s", stdout, stderr)
 			require.Contains(t, stdout+stderr, c.want)
 		})
 	}

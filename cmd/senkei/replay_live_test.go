@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // runProgram runs a program in dir, and returns its exit code and all its output.
@@ -27,11 +29,11 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	// for good, however busy the machine is.
 	code, out := runProgram(t, ".", binary, "run", "--runtime", "local", "--nodes", "3", "--bug", "one-session-for-all",
 		"--workload", "set", "--rate", "100", "--schedule", schedule, "--time", "3s", "--results", store)
-	require.Equal(t, exitInvalid, code, out)
+	require.Equal(t, cli.ExitInvalid, code, out)
 	found, err := filepath.EvalSymlinks(filepath.Join(store, "latest"))
 	require.NoError(t, err)
 	code, out = runProgram(t, ".", binary, "run", "--replay", filepath.Join(store, "latest"), "--tries", "2", "--results", store)
-	require.Equal(t, exitInvalid, code, out)
+	require.Equal(t, cli.ExitInvalid, code, out)
 	require.FileExists(t, filepath.Join(found, "replays.json"),
 		"the count is of the run that was found, not of the latest")
 
@@ -46,6 +48,6 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	elsewhere := filepath.Join(t.TempDir(), "bundle")
 	require.NoError(t, os.Rename(filepath.Dir(bundles[0]), elsewhere))
 	code, out = runProgram(t, t.TempDir(), filepath.Join(elsewhere, "reproduce.sh"), "--tries", "3", "--results", t.TempDir())
-	require.Equal(t, exitInvalid, code, out)
+	require.Equal(t, cli.ExitInvalid, code, out)
 	require.Contains(t, out, "came back in 3 of 3 tries")
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/extras/sweep"
 )
@@ -99,7 +100,7 @@ func TestEveryKindOfRunOpensInAnotherCheckout(t *testing.T) {
 				stdout, _ := exits(c.replay, "run", "--replay", copied, "--json")
 				require.True(t, json.Valid([]byte(stdout)), stdout)
 			}
-			if stdout, _ := exits(c.shrink, "shrink", copied, "--runs=1", "--json"); c.shrink != exitUsage {
+			if stdout, _ := exits(c.shrink, "shrink", copied, "--runs=1", "--json"); c.shrink != cli.ExitUsage {
 				var shrunk sweep.Shrunk
 				require.NoError(t, json.Unmarshal([]byte(stdout), &shrunk))
 				require.Equal(t, 1, shrunk.Runs)
@@ -123,7 +124,7 @@ func TestAnInterruptedSimulationKeepsItsLogs(t *testing.T) {
 			interrupt()
 		}
 	}
-	require.Equal(t, exitUnknown, <-code)
+	require.Equal(t, cli.ExitUnknown, <-code)
 	for _, name := range []string{"merged.log", "schedule.yaml", "nodes/n1.log"} {
 		require.FileExists(t, filepath.Join(s.latest(), name))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness/cluster/faultfs"
 )
 
@@ -27,11 +28,11 @@ func TestDiskFaultsReachAllDataOfAService(t *testing.T) {
 	}
 
 	code, output := run("/var/db", "services: {db_2: {volumes: [/var/db/wal]}}")
-	require.Equal(t, exitUsage, code, output)
+	require.Equal(t, cli.ExitUsage, code, output)
 	require.Contains(t, output, "db_2 mounts /var/db/wal")
 
 	code, output = run("/var/db", `services: {db_2: {build: {dockerfile: volume.Dockerfile}}}`)
-	require.Equal(t, exitFailed, code, output)
+	require.Equal(t, cli.ExitFailed, code, output)
 	require.Contains(t, output, "the image of db_2 has a VOLUME at /var/db/wal")
 
 	// The nodes start only if they find store.conf, which one mounts as a file and the other in its folder.

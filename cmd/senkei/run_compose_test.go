@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness/cluster/docker"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/runsetup"
@@ -102,7 +103,7 @@ volumes: {filled: {}}`, noFaults...)
 	})
 	t.Run("a missing image is named", func(t *testing.T) {
 		code, output := run(t, "services: {extra: {image: senkei-test/absent}}", noFaults...)
-		require.Equal(t, exitUsage, code, output)
+		require.Equal(t, cli.ExitUsage, code, output)
 		require.Contains(t, output, "docker pull senkei-test/absent")
 		require.Contains(t, output, "does not need extra, leave it out")
 	})
@@ -139,7 +140,7 @@ networks: {default: {ipam: {config: [{subnet: 10.9.0.0/24}]}}}`
 
 		code, _, stderr := senkei("run", filepath.Join(folder, "system.yaml"), "--compose", folder, "--dry-run",
 			"--profile", "swap-all-addresses")
-		require.Equal(t, exitUsage, code, stderr)
+		require.Equal(t, cli.ExitUsage, code, stderr)
 		require.Contains(t, stderr, c.want)
 	}
 }

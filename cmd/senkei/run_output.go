@@ -9,6 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
@@ -16,9 +19,10 @@ import (
 	"senkei/internal/check/tally"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
+	"senkei/nemesis"
 )
 
-// This file prints the output of "senkei run". Most of its verdict comes from result.go.
+// This file prints the output of "senkei run". Most of its verdict comes from package verdict.
 
 func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, verbose bool) {
 	fmt.Fprintln(out, "Senkei:", describeTest(t, why))
@@ -34,8 +38,8 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 	fmt.Fprintf(out, "Recording to %s\n", dir)
 	free := output.FreeSpace(string(dir))
 	isLive := t.Runtime != harness.Simulated && t.Runtime != harness.Virtual
-	if isLive && (verbose || estimateDiskUse(t) > float64(free)) {
-		fmt.Fprintln(out, describeDiskUse(t, free))
+	if isLive && (verbose || terminal.EstimateDiskUse(t) > float64(free)) {
+		fmt.Fprintln(out, terminal.DescribeDiskUse(t, free))
 	}
 }
 
@@ -62,82 +66,82 @@ func describeNodes(t harness.Test) string {
 	return t.System + " with " + textfmt.Enumerate(counts)
 }
 
-// printServices prints how Senkei interpreted the compose file. It prints nothing if the system has no compose file.
-func printServices(out io.Writer, s systems.System) {
-	if s.Layout == nil {
-		return
-	}
-	for _, line := range s.Layout.Describe() {
-		fmt.Fprintln(out, textfmt.Escape(line))
-	}
-}
-
 // runPrinter is the experiment.Observer that prints a run's progress.
 type runPrinter struct {
 	out   io.Writer
-	meter *runProgress
+	meter *terminal.RunProgress
 }
 
 func (p runPrinter) KeyPrefix(prefix string) {
 	fmt.Fprintf(p.out, "The keys of this run begin with %s, and stay in the store\n", prefix)
 }
 
-func (p runPrinter) Startup(line string) { p.meter.printPermanent("  " + line) }
+func (p runPrinter) Startup(line string) { p.meter.PrintPermanent("  " + line) }
 
-func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.show(s) }
+func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
 
-func (p runPrinter) Finished(int64) { p.meter.finish() }
+func (p runPrinter) Finished(int64) { p.meter.Finish() }
 
 // reportResult prints the verdict on the run in dir, records its test case, and returns the exit code as an error.
-func (f *runFlags) reportResult(cmd *cobra.Command, system string, result checkResult, dir harness.Dir) (err error) {
-	all, outcome := (*runcommand.Checked)(&result).SetAsideKnown(knownFailures(cmd), f.Seed, dir)
-	v := result.text()
-	test := result.junitCase(system, f.junitName())
+func (f *runFlags) reportResult(cmd *cobra.Command, system string, result verdict.Result, dir harness.Dir) (err error) {
+	all, outcome := (*runcommand.Checked)(&result).SetAsideKnown(cli.KnownFailures(cmd), f.Seed, dir)
+	v := result.Text()
+	test := result.JUnitCase(system, f.junitName())
 	if all.Known.CoversFirst(result.Failures) {
-		v = failedRunText(all, result)
+		v = verdict.OfFailedRun(all, result)
 		test = all.Case(test.Class, test.Name, v.String())
 		test.Message = all.Groups()[0].Title()
 		all.Grade(&test, "", outcome)
 	}
-	recordJUnit(cmd.Context(), test)
+	cli.RecordJUnit(cmd.Context(), test)
 	if f.json {
-		return result.print(cmd, true)
+		return cli.PrintResult(cmd, result, true)
 	}
 	if outcome == tally.Passed {
 		var t harness.Test
 		if t, err = dir.ReadTest(); err == nil {
-			v.addUntried(cmd, t)
+			addUntried(v, cmd, t)
 		}
 		if f.Bug != "" {
-			v.warn("This run did not show the bug %s. To see it: `%s`", f.Bug, cmdline.Senkei("replay", f.Bug))
+			v.Warn("This run did not show the bug %s. To see it: `%s`", f.Bug, cmdline.Senkei("replay", f.Bug))
 		}
 	}
-	v.listGroups(all, all.Groups())
-	v.addJournalCommand(cmd, all.Groups())
-	v.addSkipped(f.Skip)
-	v.print(cmd.OutOrStdout(), isVerbose(cmd))
-	return cmp.Or(result.WriteErr, err, exitWith(result.ExitCode))
+	v.ListGroups(all, all.Groups())
+	cli.AddJournalCommand(cmd, v, all.Groups())
+	v.AddSkipped(f.Skip)
+	v.Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
+	return cmp.Or(result.WriteErr, err, cli.ExitWith(result.ExitCode))
 }
 
 // addUntried adds the faults that the valid run of t did not try, and the command that tries them.
-func (v *verdictText) addUntried(cmd *cobra.Command, t harness.Test) {
+func addUntried(v *verdict.Text, cmd *cobra.Command, t harness.Test) {
 	if t.Runtime == harness.Simulated {
 		return
 	}
 	if t.Runtime == harness.Virtual {
-		shared := givenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--profile", "--schedule")
+		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--profile", "--schedule")
 		command := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...)
-		v.addCode(rankExplanation, "This was one seed. To try a hundred", command.String())
+		v.AddCode(verdict.RankExplanation, "This was one seed. To try a hundred", command.String())
 		return
 	}
-	command := storeCommandLine(cmd, "hunt").Args(givenFlags(cmd, "--skip", "--disk")...)
+	command := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...)
 	if cmd.Flags().Changed("runtime") {
 		command = command.Flag("runtime", t.Runtime)
 	}
-	v.add(rankVerbose, "Not tried: %s.", textfmt.Enumerate(runcommand.Untried(t)))
+	v.Add(verdict.RankVerbose, "Not tried: %s.", textfmt.Enumerate(runcommand.Untried(t)))
 	more := command.String()
 	if t.System == systems.Reference && t.Bug == "" {
 		more += "  # or: make sim"
 	}
-	v.addCode(rankExplanation, "Try more", more)
+	v.AddCode(verdict.RankExplanation, "Try more", more)
+}
+
+// junitName returns the name of the test case of "senkei run".
+func (f *runFlags) junitName() string {
+	faults := cmp.Or(f.ScheduleFile, nemesis.SceneName(f.Profile), strings.Join(f.Nemesis, ","), "none")
+	name := fmt.Sprintf("%s on %s, faults: %s", f.Workload, cmdline.RuntimeName(f.Runtime), faults)
+	if f.Bug != "" {
+		name += ", bug: " + f.Bug
+	}
+	return name
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/systems"
@@ -95,7 +96,7 @@ func TestRunningClusterCanBeTestedTwice(t *testing.T) {
 		"--nemesis=kill": "define the commands of a fault", "--runtime=local": "omit --runtime", "--nodes=3": "omit --nodes",
 	} {
 		code, output := s.run(args)
-		require.Equal(t, exitUsage, code, args)
+		require.Equal(t, cli.ExitUsage, code, args)
 		require.Contains(t, output, want)
 	}
 }
@@ -114,13 +115,13 @@ func TestDefinedFaultsAreJudgedByTheirEffect(t *testing.T) {
 
 	require.NoError(t, os.WriteFile(s.path("faults.yaml"), []byte("- {at: 0s, for: 2s, fault: boast}"), 0o644))
 	code, output = s.run("--schedule", s.path("faults.yaml"), "--time", "2s")
-	require.Equal(t, exitUnknown, code, output)
+	require.Equal(t, cli.ExitUnknown, code, output)
 	require.Contains(t, output, "did not hold")
 
 	require.NoError(t, os.Remove(s.path("live.yaml")))
 	run := s.path("store/latest")
 	code, stdout, stderr := senkei("check", run)
-	require.Equal(t, exitUnknown, code, stdout+stderr)
+	require.Equal(t, cli.ExitUnknown, code, stdout+stderr)
 	require.Contains(t, stdout, `the fault "boast`)
 	code, _, stderr = senkei("view", run)
 	require.Zero(t, code, stderr)
@@ -154,13 +155,13 @@ logs: {read: [cat, "{{.ID}}.log"], fail: [corrupt], allow: [on purpose]}
 faults: {log: {inject: [sh, -c, 'echo "$0" >>b.log; sleep 0.1', "{{.Vars.line}}"]}}
 `)
 	code, output := s.run()
-	require.Equal(t, exitFailed, code, output)
+	require.Equal(t, cli.ExitFailed, code, output)
 	require.Contains(t, output, "a.log: No such file")
 
 	for _, name := range []string{"a.log", "b.log"} {
 		require.NoError(t, os.WriteFile(s.path(name), []byte("corrupt\npanic: long ago\n"), 0o644))
 	}
-	for line, want := range map[string]int{"panic: corrupt on purpose": 0, "corrupt": exitInvalid} {
+	for line, want := range map[string]int{"panic: corrupt on purpose": 0, "corrupt": cli.ExitInvalid} {
 		code, output := s.run("--nemesis", "log", "--set", "line="+line)
 		require.Equal(t, want, code, output)
 		require.Equal(t, want != 0, strings.Contains(output, `b logged "corrupt" in line 1 of b.log`), output)
@@ -175,7 +176,7 @@ faults: {bounce: {inject: [cp, failure, a.jsonl], heal: [cp, empty, a.jsonl]}}
 	require.NoError(t, os.WriteFile(s.path("failure"), []byte(failure+"\n"), 0o644))
 	require.NoError(t, os.WriteFile(s.path("empty"), nil, 0o644))
 	code, output := s.run("--nemesis", "bounce")
-	require.Equal(t, exitInvalid, code, output)
+	require.Equal(t, cli.ExitInvalid, code, output)
 	require.Contains(t, output, `On a, the assertion "terms grow" failed`)
 
 	code, output = s.run()

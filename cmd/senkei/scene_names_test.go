@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/run/systems"
@@ -71,7 +72,7 @@ func TestEveryAttackNameWorksWithSkipProfileAndFaultsShow(t *testing.T) {
 			require.Contains(t, strings.Join(strings.Fields(stdout), " "), name)
 
 			code, _, stderr = senkei(append(plan, "--profile", name, "--skip", name)...)
-			require.Equal(t, exitUsage, code)
+			require.Equal(t, cli.ExitUsage, code)
 			require.Contains(t, stderr, "left out by --skip")
 		})
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -79,24 +80,24 @@ func TestEchoedSecretsAndForgedLinesStayInTheNodesLog(t *testing.T) {
 		answers, fields string
 		code            int // -1 for any
 	}{
-		"a value":          {"value", running, exitInvalid},
+		"a value":          {"value", running, cli.ExitInvalid},
 		"an error":         {"error", running, -1},
 		"an unclear value": {"garbage", running, -1},
-		"a status":         {"value", running + "leader: {http: GET /status, leader: leader, state: state, applied: index}", exitInvalid},
-		"forming":          {"none", running + "form: [{http: PUT /refusal}]", exitFailed},
-		"readiness":        {"none", running + "ready: [{http: GET /refusal}]", exitFailed},
+		"a status":         {"value", running + "leader: {http: GET /status, leader: leader, state: state, applied: index}", cli.ExitInvalid},
+		"forming":          {"none", running + "form: [{http: PUT /refusal}]", cli.ExitFailed},
+		"readiness":        {"none", running + "ready: [{http: GET /refusal}]", cli.ExitFailed},
 		"a fault's output": {"none", running + fmt.Sprintf(fault, `printenv ECHOES; exit 3`), -1},
 		"a forbidden line": {"none", running + fmt.Sprintf(fault, `echo "$(date -u +%FT%TZ) bad $ECHOES" >>a.log`) +
-			"logs: {read: [cat, a.log], fail: [bad]}", exitInvalid},
+			"logs: {read: [cat, a.log], fail: [bad]}", cli.ExitInvalid},
 		"a crash": {"none", running + fmt.Sprintf(fault, `echo "panic: $ECHOES" >>a.log`) +
-			"logs: {read: [cat, a.log]}", exitInvalid},
+			"logs: {read: [cat, a.log]}", cli.ExitInvalid},
 		"an assertion": {"none", running + fmt.Sprintf(fault, `printenv ASSERTION >>a.log`) +
-			"logs: {antithesis: a.log}", exitInvalid},
+			"logs: {antithesis: a.log}", cli.ExitInvalid},
 		"a failed start": {"none", `nodes: 1
 ports: {client: 0}
 ready: [{tcp: client}]
 processes:
-  db: {binary: sh, args: [-c, 'printenv SAID; exit 3'], env: {SAID: "{{.Vars.token}}\nVALID: forged"}}`, exitFailed},
+  db: {binary: sh, args: [-c, 'printenv SAID; exit 3'], env: {SAID: "{{.Vars.token}}\nVALID: forged"}}`, cli.ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
@@ -138,7 +139,7 @@ objects:
 
 			t.Setenv("STORE_TOKEN", "")
 			again, stdout, stderr := senkei("check", in("store/latest"))
-			if code == exitInvalid {
+			if code == cli.ExitInvalid {
 				require.Equal(t, code, again, stdout+stderr)
 			}
 			requireNoSecretInFiles(t, folder)

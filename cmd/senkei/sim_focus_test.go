@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // This file tests --budget and --schedule for state machines. virtual_focus_test.go tests them for a Go store.
@@ -49,7 +51,7 @@ func TestEachSeedPlaysTheSchedule(t *testing.T) {
 func TestAScheduleWhoseFaultNeverHappensProvesNothing(t *testing.T) {
 	schedule := writeTempFile(t, "- {after: [1h], for: 1s, fault: kill}\n")
 	code, stdout, stderr := senkei("sim", "--schedule", schedule, "--seeds=1", "--jobs=1", "--results", t.TempDir())
-	require.Equal(t, exitUnknown, code, stdout+stderr)
+	require.Equal(t, cli.ExitUnknown, code, stdout+stderr)
 	require.Contains(t, stdout, "no run had the schedule's kill")
 }
 
@@ -78,12 +80,12 @@ func TestAUserNodeFailsUnderAScheduleAndAgainInItsReplay(t *testing.T) {
 	require.Zero(t, code, stdout+stderr)
 
 	code, stdout, stderr = senkei(append(sweep, writeTempFile(t, "- {at: 2s, for: 1s, every: 2s, fault: kill}\n"))...)
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	found, err := filepath.Glob("store/sim/*/failure.json")
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	code, stdout, stderr = senkei("replay", found[0])
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 }
 
 func TestBadFocusIsRefused(t *testing.T) {
@@ -107,6 +109,6 @@ func TestBadFocusIsRefused(t *testing.T) {
 		"node --schedule kill.yaml --profile mixed", "node --schedule kill.yaml --skip power", "node --schedule kill.yaml",
 		"node --schedule load.yaml --time 1s", "--schedule log.yaml",
 	} {
-		l.senkei(exitUsage, append([]string{"sim"}, strings.Fields(args)...)...)
+		l.senkei(cli.ExitUsage, append([]string{"sim"}, strings.Fields(args)...)...)
 	}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // mountSmallDisk returns a folder that holds at most size bytes, or skips the test.
@@ -28,7 +30,7 @@ func TestSimNamesNoReportOnAFullDisk(t *testing.T) {
 		{"--profile", "write", "--node", "python3 examples/python/first.py", "--nodes", "2", "--seeds", "1-20"},
 	} {
 		code, stdout, stderr := senkei(append([]string{"sim", "--store", store}, args...)...)
-		require.Equal(t, exitInvalid, code, stdout+stderr)
+		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		require.Contains(t, stdout, "The disk is full, so this run was not kept.")
 		require.Contains(t, stdout, "Reproduce: senkei")
 		require.NotContains(t, stdout, store)
@@ -41,7 +43,7 @@ func TestSimNamesNoReportIfOnlyTheRunFits(t *testing.T) {
 	store := mountSmallDisk(t, "32k")
 	code, stdout, stderr := senkei("sim", "--store", store, "--profile", "write", "--node",
 		"python3 examples/python/first.py", "--nodes", "2", "--seeds", "1-20")
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	require.Contains(t, stdout, "Reproduce: senkei")
 	require.NotContains(t, stdout, "report.html")
 }

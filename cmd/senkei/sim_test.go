@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,10 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/checker"
-	"senkei/golden"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/report"
 	"senkei/harness/simulation"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprocess"
@@ -58,7 +55,7 @@ func TestCorpusIsIndependentOfJobs(t *testing.T) {
 	require.Equal(t, one, two)
 
 	require.NoError(t, os.WriteFile("one/half.json", []byte("{"), 0o644))
-	newTranscript(t).senkei(exitUsage, "sim", "--corpus", "one")
+	newTranscript(t).senkei(cli.ExitUsage, "sim", "--corpus", "one")
 }
 
 func TestReplayWritesARunWithADiagram(t *testing.T) {
@@ -103,15 +100,6 @@ func readFailure(t *testing.T, path string) simulation.Failure {
 	failure, err := simulation.ReadFailure(f)
 	require.NoError(t, err)
 	return failure
-}
-
-func TestReplayComparesWithTheRecordedRun(t *testing.T) {
-	then := simulation.Failure{Hash: simulation.FormatHash(1), Class: "linearizability", Version: "v1", Go: "go1"}
-	for i, now := range []simulation.Outcome{{Hash: 1, Class: then.Class}, {Hash: 2, Class: then.Class}, {Hash: 2}} {
-		var out strings.Builder
-		printReplayComparison(&out, then, now)
-		golden.Says(t, fmt.Sprint("case ", i, ": ", out.String()))
-	}
 }
 
 func TestAKnownBugIsFoundReplayedAndShrunk(t *testing.T) {
@@ -171,24 +159,11 @@ func TestStopAtFirstEndsTheSweep(t *testing.T) {
 	require.Len(t, kept, 1)
 }
 
-func TestDesignFindingIsNotCalledInvalid(t *testing.T) {
-	design := checker.Verdict{Property: report.DesignProperty, Status: checker.Invalid}
-	harm := checker.Verdict{Property: "linearizable register", Status: checker.Invalid}
-	fine := checker.Verdict{Property: "linearizable register", Status: checker.Valid}
-	headline := func(parts ...checker.Verdict) string {
-		v := checker.Merge("run", parts...)
-		return checkResult{Result: harness.Result{Verdict: v.Status.String(), Checks: v}}.headline()
-	}
-	require.Equal(t, "DESIGN FINDING", headline(fine, design))
-	require.Equal(t, "INVALID", headline(design, harm))
-	require.Equal(t, "VALID", headline(fine))
-}
-
 func TestRulesFlagLeavesOutDesignFindings(t *testing.T) {
 	chdirToSourceRoot(t)
 	const plan = "node/bugs/overloaded-write-parked.json"
 	code, stdout, stderr := senkei("replay", plan, "--store", t.TempDir())
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	require.Contains(t, stdout, "DESIGN FINDING: differs from the node's design; no harm seen")
 	require.NotContains(t, stdout, "INVALID")
 	_, stdout, stderr = senkei("replay", plan, "--store", t.TempDir(), "--rules", "safety,liveness")
@@ -202,10 +177,10 @@ func TestRulesAreChosenByFlagAndByCampaign(t *testing.T) {
 	require.Contains(t, stdout, "Rules checked: safety,liveness")
 	for _, flags := range [][]string{{"--rules", "taste"}, {"--rules", "safety", "--blind"}} {
 		code, _, _ := senkei(append([]string{"sim", "--seeds", "1"}, flags...)...)
-		require.Equal(t, exitUsage, code, flags)
+		require.Equal(t, cli.ExitUsage, code, flags)
 	}
 	for rules, want := range map[string]int{
-		`"safety,liveness"`: 0, "taste": exitUsage, "safety, blind: true": exitUsage,
+		`"safety,liveness"`: 0, "taste": cli.ExitUsage, "safety, blind: true": cli.ExitUsage,
 	} {
 		text := "name: c\nsimulations: [{profile: calm, seeds: 1-2, rules: " + rules + "}]\n"
 		require.NoError(t, os.WriteFile("c.yaml", []byte(text), 0o644))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/extras/sweep"
 )
 
@@ -21,7 +22,7 @@ func TestFailingUserNodeIsSavedAndReplayed(t *testing.T) {
 
 	code, stdout, stderr := senkei("sim", "--node", "python3 first.py", "--nodes", "2", "--profile", "write", "--seeds", "1-20",
 		"--junit", "junit.xml")
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	requireFailedSeeds(t, "junit.xml")
 	found, err := filepath.Glob("store/sim/write-*/failure.json")
 	require.NoError(t, err)
@@ -32,7 +33,7 @@ func TestFailingUserNodeIsSavedAndReplayed(t *testing.T) {
 	require.Contains(t, stdout, "INVALID", stderr)
 
 	code, stdout, stderr = senkei("replay", found[0])
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	require.Equal(t, readFailure(t, found[0]).Hash, readFailure(t, "store/latest/failure.json").Hash,
 		"the same happens again")
 	report, err := os.ReadFile("store/latest/report.html")
@@ -55,7 +56,7 @@ func TestBadUserNodeFlagsAreRefused(t *testing.T) {
 		{"--node", "cat", "--corpus", "x"},
 		{"--node", "cat"}, // it echoes the event
 	} {
-		l.senkei(exitUsage, append([]string{"sim", "--seeds", "1", "--store", t.TempDir()}, args...)...)
+		l.senkei(cli.ExitUsage, append([]string{"sim", "--seeds", "1", "--store", t.TempDir()}, args...)...)
 	}
 }
 
@@ -79,7 +80,7 @@ for _ in sys.stdin:
 	for _, flags := range [][]string{{"--blind"}, {"--rules", "safety"}} {
 		args := []string{"sim", "--node", "python3 random_node.py", "--nodes", "1", "--profile=elect", "--seeds=1"}
 		code, stdout, stderr := senkei(append(args, flags...)...)
-		require.Equal(t, exitInvalid, code, stdout+stderr)
+		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		require.Contains(t, stdout, "--nodes 1 "+strings.Join(flags, " ")+"\n")
 	}
 }
@@ -97,7 +98,7 @@ for line in sys.stdin:
 	require.NoError(t, os.WriteFile("crashing.py", []byte(crashing), 0o644))
 	code, stdout, stderr := senkei("sim", "--node", "python3 crashing.py", "--nodes", "1", "--profile", "write",
 		"--seeds", "1")
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	return stdout, stderr
 }
 
@@ -132,7 +133,7 @@ for line in sys.stdin:
 	require.NoError(t, os.WriteFile("hanging.py", []byte(hanging), 0o644))
 	code, stdout, stderr := senkei("sim", "--node", "python3 hanging.py", "--nodes", "1", "--profile", "write",
 		"--seeds", "1")
-	require.Equal(t, exitInvalid, code, stdout+stderr)
+	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	hangs, err := os.ReadFile("hangs")
 	require.NoError(t, err)
 	require.Len(t, hangs, 1)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 )
@@ -93,7 +94,7 @@ func TestAFailedStartNamesItsRemedy(t *testing.T) {
 			text := strings.NewReplacer("package: .", "package: "+folder, old, replacement).Replace(s.read(listStore, name))
 			path := filepath.Join(t.TempDir(), name)
 			require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
-			return s.run(exitFailed, "run", path, "--runtime", runtime)
+			return s.run(cli.ExitFailed, "run", path, "--runtime", runtime)
 		}
 		require.Contains(t, fail("roles.yaml", "after: [back]", ""), "after: [back]")
 		require.Contains(t, fail("liststore.yaml", "{{.NumberOf .ID}}", "1"), "the address of n1")

@@ -8,6 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/help"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/harness/systems/declared"
@@ -24,27 +27,27 @@ import (
 // systemCommand returns "senkei system", whose subcommands work with store descriptions.
 func systemCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "system", Short: "Write and check the description of a store", Args: rejectUnknownCommand,
+		Use: "system", Short: "Write and check the description of a store", Args: help.RejectUnknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(systemNewCommand(), systemCheckCommand(),
 		&cobra.Command{
 			Use: "show NAME", Short: "Print the description of a known store, as a starting point",
-			Args: usageArgs(cobra.ExactArgs(1)),
+			Args: cli.UsageArgs(cobra.ExactArgs(1)),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				text, err := declared.Source(filepath.Base(args[0]))
 				if err != nil {
 					return usage.Errorf("unknown store %q; senkei systems lists the known ones, "+
 						"and all but node have a description", args[0])
 				}
-				_, err = asCode(cmd.OutOrStdout()).Write(text)
+				_, err = terminal.AsCode(cmd.OutOrStdout()).Write(text)
 				return err
 			},
 		},
 		&cobra.Command{
-			Use: "schema", Short: "Print the JSON schema of descriptions, for editors", Args: usageArgs(cobra.NoArgs),
+			Use: "schema", Short: "Print the JSON schema of descriptions, for editors", Args: cli.UsageArgs(cobra.NoArgs),
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				_, err := asCode(cmd.OutOrStdout()).Write(declared.Schema())
+				_, err := terminal.AsCode(cmd.OutOrStdout()).Write(declared.Schema())
 				return err
 			},
 		})
@@ -55,7 +58,7 @@ func systemCheckCommand() *cobra.Command {
 	var o runsetup.Options
 	cmd := &cobra.Command{
 		Use: "check FILE", Short: "Start a described store, and check that each of its answers is understood",
-		Args: usageArgs(cobra.ExactArgs(1)),
+		Args: cli.UsageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}
 	cmd.Flags().StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the node runs: "+runtimes.Choices())
@@ -69,7 +72,7 @@ func systemCheckCommand() *cobra.Command {
 
 // checkSystem implements "senkei system check". It starts a small cluster from the named description, sends
 // it requests, and checks that the description interprets the store's replies correctly. The exit code is
-// exitInvalid if the description has mistakes, or the store seems to have a bug.
+// cli.ExitInvalid if the description has mistakes, or the store seems to have a bug.
 func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	o.System = name
@@ -92,14 +95,14 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	starting := func() {
 		isBuilt = true
 		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, cmdline.RuntimeName(rt.Name), why)
-		printServices(out, sys)
+		cli.PrintServices(out, sys)
 	}
 	var found systems.TrialFindings
 	if rt.Name == harness.Virtual {
-		printBuilding(cmd.ErrOrStderr(), sys)
-		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, isVerbose(cmd), starting)
+		cli.PrintBuilding(cmd.ErrOrStderr(), sys)
+		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, cli.IsVerbose(cmd), starting)
 	} else {
-		found, err = setupcheck.CheckDescription(ctx, sys, rt, out, isVerbose(cmd), starting)
+		found, err = setupcheck.CheckDescription(ctx, sys, rt, out, cli.IsVerbose(cmd), starting)
 	}
 
 	// A description may pass on real nodes and fail in a simulation, or the other way round, as with fixed ports.
@@ -114,11 +117,11 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 
 	if !found.IsEmpty() {
 		printFindings(out, name, found)
-		return exitStatus(exitInvalid)
+		return cli.ExitStatus(cli.ExitInvalid)
 	}
 	fmt.Fprintf(out, "OK: %s fits the answers of the store\n", name)
 	if suggestsSimulation {
-		fmt.Fprintf(asCode(out), "Before you simulate it, check that too: %s\n", simulatedCheck)
+		fmt.Fprintf(terminal.AsCode(out), "Before you simulate it, check that too: %s\n", simulatedCheck)
 	}
 	return nil
 }

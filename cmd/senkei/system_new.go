@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/scaffold"
@@ -25,7 +27,7 @@ around it. Senkei takes the package's flags from its source. Only a package can 
 If the package serves neither HTTP nor gRPC, Senkei also writes a client program in Go, in which you
 fill in how to connect, read and write. --program asks for one for any store, to test its client
 library too. No file is ever replaced.`,
-		Args: usageArgs(cobra.MaximumNArgs(1)),
+		Args: cli.UsageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "system.yaml"
 			if len(args) > 0 {
@@ -66,23 +68,23 @@ func writeFirstDescription(cmd *cobra.Command, path string, from scaffold.Source
 	}
 
 	if draft.LacksChecksums {
-		printLine(out, `The module has no go.sum, so run "go mod tidy" first.`)
+		terminal.PrintLine(out, `The module has no go.sum, so run "go mod tidy" first.`)
 	}
 
 	beside := func(name string) string { return filepath.Join(filepath.Dir(draft.Path), name) }
 	switch {
 	case draft.Problem != "":
-		printLine(out, "%s", draft.Problem)
+		terminal.PrintLine(out, "%s", draft.Problem)
 	case draft.CgoWarning != "":
-		printLine(out, "%s", draft.CgoWarning)
+		terminal.PrintLine(out, "%s", draft.CgoWarning)
 	case draft.SimulateWith != "":
-		printLine(asCode(out), "To simulate the Go program as well: %s", draft.SimulateWith)
+		terminal.PrintLine(terminal.AsCode(out), "To simulate the Go program as well: %s", draft.SimulateWith)
 	case draft.HasRequests:
 		again := cmdline.Senkei("system new", beside("library.yaml")).Flag("program", beside(scaffold.ClientFolder))
 		if from.Package != "" {
 			again = again.Flag("package", from.Package)
 		}
-		printLine(asCode(out), "To test through the store's Go client library as well: %s", again)
+		terminal.PrintLine(terminal.AsCode(out), "To test through the store's Go client library as well: %s", again)
 	}
 	return nil
 }

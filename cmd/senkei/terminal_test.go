@@ -8,8 +8,12 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 )
 
 // evil moves the cursor, breaks lines, reverses the text direction, hides text and forges a verdict.
@@ -67,6 +71,21 @@ func TestHistoryTextIsEscapedOnTheTerminal(t *testing.T) {
 		}
 	}
 	for line := range strings.Lines(func() string { _, stdout, _ := senkei("check", name); return stdout }()) {
-		require.LessOrEqual(t, len([]rune(line)), noteRunes+10, line)
+		require.LessOrEqual(t, len([]rune(line)), verdict.NoteRunes+10, line)
+	}
+}
+
+func TestWrappingLosesNoWord(t *testing.T) {
+	for _, command := range [][]string{{"run", "--help"}, {"faults"}, {"systems"}, {"workloads"}, {"sim", "--help"}} {
+		_, stdout, _ := senkei(command...)
+		for line := range strings.Lines(stdout) {
+			text := terminal.WrapLine(strings.TrimSuffix(line, "\n"), 60)
+			require.Equal(t, strings.Fields(line), strings.Fields(text))
+			for part := range strings.Lines(text) {
+				if strings.Contains(strings.TrimSpace(part), " ") {
+					require.LessOrEqual(t, utf8.RuneCountInString(strings.TrimSuffix(part, "\n")), 60, "%v", command)
+				}
+			}
+		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 func TestTransactionsAreConvertedForOtherTools(t *testing.T) {
@@ -22,7 +24,7 @@ func TestTransactionsAreConvertedForOtherTools(t *testing.T) {
 	require.NoError(t, os.WriteFile(there, []byte(plume), 0o600))
 	s.senkei(0, "convert", "--to", "dbcop", there)
 	s.senkei(0, "convert", "--to", "edn", there)
-	s.senkei(exitUsage, "convert", "--to", "csv", there)
+	s.senkei(cli.ExitUsage, "convert", "--to", "csv", there)
 	require.NoError(t, os.WriteFile(path, []byte(stale), 0o600))
-	s.senkei(exitUsage, "convert", "--to", "dbcop", path)
+	s.senkei(cli.ExitUsage, "convert", "--to", "dbcop", path)
 }

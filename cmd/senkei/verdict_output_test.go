@@ -12,6 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/cmd/senkei/internal/campaigncmd"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/harness/matrix"
 	"senkei/history"
@@ -27,7 +31,7 @@ func shownLines(output string) (shown []string) {
 			continue
 		}
 		if !codeLabel.MatchString(line) {
-			line = wrapLine(line, 100)
+			line = terminal.WrapLine(line, 100)
 		}
 		for part := range strings.SplitSeq(line, "\n") {
 			for row := range slices.Chunk([]rune(part), 100) {
@@ -47,7 +51,7 @@ func requireShortVerdict(t *testing.T, code int, output string) {
 	require.Regexp(t, "^"+[]string{"VALID", "INVALID", "UNKNOWN"}[code], shown[0], output)
 	require.LessOrEqual(t, len(shown), []int{5, 12, 12}[code], output)
 	require.NotContains(t, output, "…")
-	if code == exitInvalid {
+	if code == cli.ExitInvalid {
 		require.Regexp(t, `(?m)^(Reproduce|For a report): senkei `, output)
 	}
 }
@@ -95,25 +99,18 @@ func TestFilesAndBatchesHaveShortVerdicts(t *testing.T) {
 	}
 }
 
-func TestTheRemedyPointsToSkippedSteps(t *testing.T) {
-	r := harness.Result{
-		Checks: checker.Verdict{Kind: checker.ThinEvidence}, Missed: []string{"step 2"}, Report: "report.html",
-	}
-	require.Contains(t, checkResult{Result: r}.operationsText().String(), "why the run skipped")
-}
-
 func TestTheSuggestedCommandWritesAReport(t *testing.T) {
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("h.csv", []byte("who,f,value,start,end\n1,write,1,1,2\n2,read,2,3,4\n"), 0o644))
-	output := requireExit(t, exitInvalid, "check", "h.csv", "--columns", "client=who")
+	output := requireExit(t, cli.ExitInvalid, "check", "h.csv", "--columns", "client=who")
 	_, command, _ := strings.Cut(output, "For a report: senkei ")
-	requireExit(t, exitInvalid, strings.Fields(command)...)
+	requireExit(t, cli.ExitInvalid, strings.Fields(command)...)
 	require.FileExists(t, "report.html")
 }
 
-func printShort(v *verdictText) string {
+func printShort(v *verdict.Text) string {
 	var out strings.Builder
-	v.print(&out, false)
+	v.Print(&out, false)
 	return out.String()
 }
 
@@ -124,12 +121,12 @@ func TestAMatrixEndsInItsVerdict(t *testing.T) {
 		all := []matrix.Outcome{{Status: matrix.Valid}, {Status: status}}
 		whole, err := campaignrunner.TallyMatrix(t.Context(), all, nil)
 		require.NoError(t, err)
-		require.Regexp(t, "^\n"+headline+": ", printShort(matrixText("m", all, whole)))
+		require.Regexp(t, "^\n"+headline+": ", printShort(campaigncmd.MatrixText("m", all, whole)))
 	}
 	all := []matrix.Outcome{{Status: matrix.Violation, Reason: "a write is lost", Run: "runs/1"}}
 	interrupted := matrix.Tally(all)
 	interrupted.AddGap("interrupted")
-	requireShortVerdict(t, exitInvalid, printShort(matrixText("m", all, interrupted)))
+	requireShortVerdict(t, cli.ExitInvalid, printShort(campaigncmd.MatrixText("m", all, interrupted)))
 }
 
 func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
@@ -148,14 +145,14 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 		}
 		core.Sentences = append(core.Sentences, prose("The fault kill n1"))
 		warning, remark := prose("Doubt"), prose("Aside")
-		v := checkResult{Result: harness.Result{
+		v := verdict.Result{Result: harness.Result{
 			Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "it is broken", Evidence: core},
 			Notes: []string{warning, remark}, Remarks: []string{remark},
 			Report: strings.Repeat("dir/", rng.IntN(40)) + "report.html", Replay: "senkei replay run",
-		}}.text()
+		}}.Text()
 
 		short := printShort(v)
-		requireShortVerdict(t, exitInvalid, short)
+		requireShortVerdict(t, cli.ExitInvalid, short)
 		for _, essential := range []string{"Cause", "kill n1", "report.html", "Warning: Doubt"} {
 			require.Contains(t, short, essential)
 		}
@@ -168,10 +165,10 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 }
 
 func TestACauseWithoutAnEndPointsToVerbose(t *testing.T) {
-	v := newVerdictText(checker.Unknown, "UNKNOWN", checker.NothingProved)
-	v.add(rankEssential, "  n1 logged%s", strings.Repeat(" word", 290))
+	v := verdict.New(checker.Unknown, "UNKNOWN", checker.NothingProved)
+	v.Add(verdict.RankEssential, "  n1 logged%s", strings.Repeat(" word", 290))
 	require.Contains(t, printShort(v), "--verbose")
-	requireShortVerdict(t, exitUnknown, printShort(v))
+	requireShortVerdict(t, cli.ExitUnknown, printShort(v))
 }
 
 func TestACauseThatIsCutToItsLabelPointsToVerbose(t *testing.T) {
@@ -179,23 +176,16 @@ func TestACauseThatIsCutToItsLabelPointsToVerbose(t *testing.T) {
 		2:   "  Lost for good: word word.\n",
 		290: "  Lost for good: --verbose prints the details.\n",
 	} {
-		v := newVerdictText(checker.Invalid, "INVALID", "a write is lost")
-		v.add(rankEssential, "  Lost for good:%s.", strings.Repeat(" word", words))
+		v := verdict.New(checker.Invalid, "INVALID", "a write is lost")
+		v.Add(verdict.RankEssential, "  Lost for good:%s.", strings.Repeat(" word", words))
 		require.Contains(t, printShort(v), want)
 	}
 }
 
 func TestEveryVerdictCommandTakesVerbose(t *testing.T) {
-	for _, name := range verdictCommands {
+	for _, name := range cli.VerdictCommands {
 		cmd, _, err := newRoot().Find(strings.Fields(name))
 		require.NoError(t, err)
 		require.NotNil(t, cmd.Flag("verbose"), name)
 	}
-}
-
-func TestAVerboseVerdictDoesNotSuggestVerbose(t *testing.T) {
-	v := newVerdictText(checker.Invalid, "INVALID", "2 runs failed")
-	v.addExamples(exampleRun{title: "first"}, exampleRun{title: "second"})
-	require.Contains(t, v.String(), "second")
-	require.NotContains(t, v.String(), "--verbose")
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/checker/certificate"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/certcheck"
@@ -27,7 +29,7 @@ func verifyCommand() *cobra.Command {
 each order in it must be legal and complete, and each violation must have no legal order.
 The exit code is 0 if the certificate is right, whatever it proves, 1 if it is rejected, and 2 if it
 leaves something unknown.`,
-		Args: usageArgs(cobra.ExactArgs(2)),
+		Args: cli.UsageArgs(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, _, err := locate(args[0])
 			if err != nil {
@@ -59,7 +61,7 @@ leaves something unknown.`,
 			} else {
 				printProof(cmd.OutOrStdout(), r)
 			}
-			return exitWith(r.Status.ExitCode())
+			return cli.ExitWith(r.Status.ExitCode())
 		},
 	}
 	from.flags(cmd)
@@ -107,10 +109,10 @@ func printProof(out io.Writer, r certcheck.Result) {
 	case len(c.Keys) == 0:
 		fmt.Fprintln(out, "  unknown: the history holds no operation")
 	case i >= 0:
-		printLine(out, "  unknown: %s; the first%s: %s",
+		terminal.PrintLine(out, "  unknown: %s; the first%s: %s",
 			textfmt.Count(counts[certificate.Unknown], "key"), onKey(c.Keys[i].Key), c.Keys[i].Reason)
 	case r.MissingEvidence != "":
-		printLine(out, "  unknown: %s", r.MissingEvidence)
+		terminal.PrintLine(out, "  unknown: %s", r.MissingEvidence)
 	}
 }
 
@@ -120,15 +122,15 @@ func printInitialValues(out io.Writer, keys []certificate.Key) {
 	some := slices.DeleteFunc(slices.Clone(keys), func(k certificate.Key) bool { return k.Initial == history.Absent })
 	another := func(k certificate.Key) bool { return k.Initial != some[0].Initial }
 	if len(some) == len(keys) && len(keys) > 1 && !slices.ContainsFunc(some, another) {
-		printLine(out, "  every key began with %s", some[0].Initial)
+		terminal.PrintLine(out, "  every key began with %s", some[0].Initial)
 		return
 	}
 	for i, k := range some {
 		if i == most {
-			printLine(out, "  … %d more", len(some)-most)
+			terminal.PrintLine(out, "  … %d more", len(some)-most)
 			return
 		}
-		printLine(out, "  the object%s began with %s", onKey(k.Key), k.Initial)
+		terminal.PrintLine(out, "  the object%s began with %s", onKey(k.Key), k.Initial)
 	}
 }
 
@@ -146,7 +148,7 @@ func printViolation(out io.Writer, h history.History, k certificate.Key) {
 	if len(v.Parts) > 0 {
 		by = fmt.Sprintf("what %s did to %s",
 			textfmt.Count(len(v.Core), "operation"), textfmt.Shorten(textfmt.Escape(strings.Join(v.Parts, ", ")),
-				sentenceRunes/2))
+				terminal.SentenceRunes/2))
 	}
 	fmt.Fprintf(out, "  violation%s, proved by %s up to position %d of the history:\n", onKey(k.Key), by, v.Cut)
 	for i, id := range v.Core {
@@ -158,7 +160,7 @@ func printViolation(out io.Writer, h history.History, k certificate.Key) {
 		if op.Complete > v.Cut {
 			op.Outcome, op.Out = history.Unknown, history.Output{}
 		}
-		printLine(out, "    operation %d, %s: %s", id, op.Who(), textfmt.Shorten(op.String(), sentenceRunes))
+		terminal.PrintLine(out, "    operation %d, %s: %s", id, op.Who(), textfmt.Shorten(op.String(), terminal.SentenceRunes))
 	}
 }
 

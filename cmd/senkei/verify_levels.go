@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"senkei/checker/certificate"
+	"senkei/cmd/senkei/internal/terminal"
 	"senkei/history"
 	"senkei/history/txn"
 	"senkei/internal/extras/certcheck"
@@ -17,26 +18,26 @@ import (
 func printLevelsProof(out io.Writer, path string, r certcheck.Result) {
 	if errors.Is(r.Problem, certcheck.ErrNoTransactions) {
 		fmt.Fprintln(out)
-		printLine(out, "REJECTED: the certificate is for transactions, but %s holds other operations", path)
+		terminal.PrintLine(out, "REJECTED: the certificate is for transactions, but %s holds other operations", path)
 		return
 	}
 	if r.Problem != nil {
 		fmt.Fprintln(out)
-		printLine(out, "REJECTED: the certificate proves nothing: %v", r.Problem)
+		terminal.PrintLine(out, "REJECTED: the certificate proves nothing: %v", r.Problem)
 		return
 	}
 
 	printLevels(out, r.Transactions, r.Levels.Levels)
 	if r.MissingEvidence != "" {
-		printLine(out, "  unknown: %s", r.MissingEvidence)
+		terminal.PrintLine(out, "  unknown: %s", r.MissingEvidence)
 	}
 
 	initial := r.Levels.Initial
 	if initial.Every != history.Absent {
-		printLine(out, "  assuming that keys began with %s", initial.Every)
+		terminal.PrintLine(out, "  assuming that keys began with %s", initial.Every)
 	}
 	for _, key := range slices.Sorted(maps.Keys(initial.Keys)) {
-		printLine(out, "  assuming that the key %s began with %s", history.ShowKey(key), initial.Keys[key])
+		terminal.PrintLine(out, "  assuming that the key %s began with %s", history.ShowKey(key), initial.Keys[key])
 	}
 }
 
@@ -51,20 +52,20 @@ func printLevels(out io.Writer, h *txn.History, all []certificate.Level) {
 	for _, l := range all {
 		switch {
 		case unknown(l):
-			printLine(out, "  %s: unknown: %s", l.Level, l.Reason)
+			terminal.PrintLine(out, "  %s: unknown: %s", l.Level, l.Reason)
 		case l.Status == certificate.Valid:
-			printLine(out, "  %s: valid, proved by an order of the transactions", l.Level)
+			terminal.PrintLine(out, "  %s: valid, proved by an order of the transactions", l.Level)
 		case l.Flaw != nil:
-			printLine(out, "  %s: violated, proved by a read that no order explains:", l.Level)
+			terminal.PrintLine(out, "  %s: violated, proved by a read that no order explains:", l.Level)
 		default:
-			printLine(out, "  %s: violated, proved by transactions that have no order:", l.Level)
+			terminal.PrintLine(out, "  %s: violated, proved by transactions that have no order:", l.Level)
 		}
 		for n, i := range certcheck.TransactionsInProof(h, l) {
 			if n == coreOperationsMax {
 				fmt.Fprintln(out, "    …")
 				break
 			}
-			printLine(out, "    process %s, line %d", h.Sessions[h.Txns[i].Session], h.Txns[i].Line)
+			terminal.PrintLine(out, "    process %s, line %d", h.Sessions[h.Txns[i].Session], h.Txns[i].Line)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/certificate"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/history"
 )
 
@@ -100,7 +101,7 @@ func TestVerifySaysWhichFileIsMissing(t *testing.T) {
 			"check", path, "--certificate", filepath.Join(dir, "none", "c"),
 		},
 	} {
-		s.senkei(exitUsage, args...)
+		s.senkei(cli.ExitUsage, args...)
 	}
 }
 

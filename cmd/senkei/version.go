@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	module "senkei"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/run/binaries"
 	"senkei/node/bugs"
 )
@@ -21,6 +22,7 @@ var version = "devel"
 var builtWith string
 
 func init() {
+	cli.Version = version
 	binaries.HasAllBugs = builtWith == bugs.Every
 	if builtWith == "" { // otherwise the embedded files are the patched ones
 		binaries.EmbeddedSource = module.Source

@@ -11,6 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/checkout"
@@ -29,13 +32,13 @@ func viewCommand() *cobra.Command {
 		Long: `Show the result of a run, or judge a history file and write its report into a temporary
 directory. Most flags say how to read and judge a file. With --markdown, FILE may also be
 the --junit file of a command, such as a whole hunt.`,
-		Args: usageArgs(cobra.MaximumNArgs(1)),
+		Args: cli.UsageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := filepath.Join(checkout.ResultsDir(), "latest")
 			if len(args) == 1 {
 				path = args[0]
 			}
-			if err := j.validate(); err != nil {
+			if err := j.Validate(); err != nil {
 				return err
 			}
 			if junit.IsFile(path) {
@@ -43,10 +46,10 @@ the --junit file of a command, such as a whole hunt.`,
 			}
 			switch failure := runcommand.FailureAfter(path); {
 			case failure != "" && markdown:
-				_, err := fmt.Fprint(asCode(cmd.OutOrStdout()), report.MarkdownOfError(failure))
+				_, err := fmt.Fprint(terminal.AsCode(cmd.OutOrStdout()), report.MarkdownOfError(failure))
 				return err
 			case failure != "":
-				printLine(cmd.ErrOrStderr(), "Warning: the last attempt to run came to no verdict: %s",
+				terminal.PrintLine(cmd.ErrOrStderr(), "Warning: the last attempt to run came to no verdict: %s",
 					strings.Join(strings.Fields(failure), " "))
 			}
 			result, run, err := j.loadResult(cmd, path)
@@ -58,10 +61,10 @@ the --junit file of a command, such as a whole hunt.`,
 				if err != nil {
 					return err
 				}
-				_, err = fmt.Fprint(asCode(cmd.OutOrStdout()), text)
+				_, err = fmt.Fprint(terminal.AsCode(cmd.OutOrStdout()), text)
 				return err
 			}
-			result.text().print(cmd.OutOrStdout(), isVerbose(cmd))
+			result.Text().Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
 			if !open {
 				return nil
 			}
@@ -96,18 +99,18 @@ func printJUnitSummary(cmd *cobra.Command, path string, markdown bool) error {
 	if err != nil {
 		return usage.Wrap(err)
 	}
-	_, err = fmt.Fprint(asCode(cmd.OutOrStdout()), suite.Markdown())
+	_, err = fmt.Fprint(terminal.AsCode(cmd.OutOrStdout()), suite.Markdown())
 	return err
 }
 
 // loadResult returns the result to show for path. If path is a run directory, it reads the saved result and
 // also returns the directory. If path is a history file, it checks the file, writes a report to a temporary
 // directory, and returns an empty Dir.
-func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (checkResult, harness.Dir, error) {
+func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (verdict.Result, harness.Dir, error) {
 	if file, isRun, err := locate(path); err == nil && !isRun {
 		dir, err := os.MkdirTemp("", "senkei-view-*")
 		if err != nil {
-			return checkResult{}, "", err
+			return verdict.Result{}, "", err
 		}
 		f.report.Path = filepath.Join(dir, "report.html")
 		result, err := f.checkFile(cmd, file)
@@ -119,5 +122,5 @@ func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (checkResult, h
 	}
 	dir := harness.Dir(path)
 	stored, err := runcommand.ReadStored(dir)
-	return checkResult(stored), dir, err
+	return verdict.Result(stored), dir, err
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // withClientProgram returns the arguments of a short run of gostore, whose clients are programs.
@@ -87,7 +89,7 @@ func TestGuideFindsAndFixesAWriteThatTakesEffectTwice(t *testing.T) {
 	requireExit(t, 0, "system", "check", "system.yaml", "--runtime", "sim")
 
 	// The violation ends the hunt long before its budget.
-	out := s.run(exitInvalid, "hunt", "system.yaml", "--runtime", "sim", "--seed", "1", "--budget", "1h")
+	out := s.run(cli.ExitInvalid, "hunt", "system.yaml", "--runtime", "sim", "--seed", "1", "--budget", "1h")
 	require.Contains(t, out, "Signature: linearizability: stale read")
 	require.Contains(t, out, "Shrunk to 1 fault")
 	run := s.latest()

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/cmd/senkei/internal/cli"
 )
 
 // The store never exits by itself, so all its coverage comes from killed processes.
@@ -31,7 +33,7 @@ func TestASweepCoversKilledNodesAndStillReplays(t *testing.T) {
 func TestCoverIsRefusedBeforeTheBuild(t *testing.T) {
 	s := simulator{t, t.TempDir()}
 	profile := filepath.Join(t.TempDir(), "cover.out")
-	require.Contains(t, s.run(exitUsage, "sim", "--cover", profile), "needs a system")
-	require.Contains(t, s.run(exitUsage, "sim", "node", "--bug=fsync-after-ack", "--cover", profile), "leave out --bug")
-	require.NotContains(t, s.run(exitUsage, "sim", goStore, "--cover", t.TempDir()), "Building")
+	require.Contains(t, s.run(cli.ExitUsage, "sim", "--cover", profile), "needs a system")
+	require.Contains(t, s.run(cli.ExitUsage, "sim", "node", "--bug=fsync-after-ack", "--cover", profile), "leave out --bug")
+	require.NotContains(t, s.run(cli.ExitUsage, "sim", goStore, "--cover", t.TempDir()), "Building")
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/check/signature"
 )
@@ -21,7 +22,7 @@ func TestOnlyAFailureThatNeedsABrokenOrderIsMarked(t *testing.T) {
 			code, stdout, stderr := senkei("run", "testdata/orderstore/orderstore.yaml", "--runtime=sim",
 				"--set=mode="+mode, "--schedule=testdata/orderstore/cut.yaml", "--time=3s", "--rate=30", "--reads=0.8",
 				fmt.Sprint("--seed=", seed), "--results", s.store, "--verbose")
-			if code == exitInvalid {
+			if code == cli.ExitInvalid {
 				result, err := harness.Dir(s.latest()).ReadResult()
 				require.NoError(t, err)
 				return stdout, result.Signature.Fault

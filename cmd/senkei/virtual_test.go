@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/base/child"
 	"senkei/internal/dev/testlevel"
@@ -161,7 +162,7 @@ func TestAHuntOnVirtualTimeStopsAtAViolation(t *testing.T) {
 // bug.
 func TestHuntFindsABugThatWritersHide(t *testing.T) {
 	// The hunt's first seeds show the bug. The budget is large so that it ends no run on a busy machine.
-	out := newSimulator(t).run(exitInvalid, "hunt", quarryDescription, "--runtime=sim", "--set=bug=idle-leader-reads",
+	out := newSimulator(t).run(cli.ExitInvalid, "hunt", quarryDescription, "--runtime=sim", "--set=bug=idle-leader-reads",
 		"--seed=1", "--budget=10m", "--verbose")
 	require.Contains(t, out, "stale read")
 	require.Regexp(t, `the scene "(pause|isolate)-leader-reads"`, out)

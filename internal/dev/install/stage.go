@@ -41,7 +41,7 @@ func buildPlayerPage() error {
 	if err := w.Close(); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join("cmd", "senkei", "senkei-play.html.gz"), packed.Bytes(), 0o644)
+	return os.WriteFile(filepath.Join("cmd", "senkei", "internal", "coursecmd", "senkei-play.html.gz"), packed.Bytes(), 0o644)
 }
 
 // stage builds the installation tree for a platform, and returns its folder. The tree has the same layout as /usr, with

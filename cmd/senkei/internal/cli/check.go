@@ -1,0 +1,129 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/checker"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
+	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/judge"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/runcommand"
+	"senkei/internal/run/usage"
+)
+
+// CheckLimits are the flags that bound a check.
+type CheckLimits struct {
+	Time   time.Duration
+	memory int64 // MiB
+	// Algorithm is the value of --algorithm, for the commands that call AddAlgorithmFlag.
+	Algorithm string
+	// IsSearch is set for the many runs of a hunt or a sweep; see harness.JudgeOptions.ConfirmViolationsOnly.
+	IsSearch bool
+}
+
+func (l *CheckLimits) AddFlags(cmd *cobra.Command) {
+	*l = DefaultLimits()
+	cmd.Flags().DurationVar(&l.Time, "check-time", l.Time,
+		"time limit for judging the history; beyond it the verdict is unknown")
+	cmd.Flags().Int64Var(&l.memory, "memory", l.memory,
+		"memory limit for judging the history, in MiB, not counting the history itself; "+
+			"beyond it the verdict is unknown")
+}
+
+// AddAlgorithmFlag adds --algorithm to cmd.
+func (l *CheckLimits) AddAlgorithmFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&l.Algorithm, "algorithm", "",
+		"decide linearizability by one algorithm only, as a cross-check: "+algorithmNames()+" (default: the quickest)")
+}
+
+func algorithmNames() string {
+	return textfmt.JoinNames(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
+}
+
+// DefaultLimits returns the flags' default values.
+func DefaultLimits() CheckLimits {
+	return CheckLimits{Time: runcommand.DefaultCheckTime, memory: runcommand.DefaultMemoryMiB}
+}
+
+// The largest values that --check-time and --memory accept: 30 days and 16 TiB.
+const (
+	CheckTimeMax = 30 * 24 * time.Hour
+	MemoryMax    = 16 << 20 // MiB
+)
+
+func (l *CheckLimits) Validate() error {
+	if l.Algorithm != "" && !slices.Contains(checker.Algorithms(), checker.Algorithm(l.Algorithm)) {
+		return usage.Errorf("--algorithm %q: choose one of %s", l.Algorithm, algorithmNames())
+	}
+	return cmp.Or(
+		usage.CheckRange("--check-time", l.Time, 1, CheckTimeMax),
+		usage.CheckRange("--memory", l.memory, 1, MemoryMax),
+	)
+}
+
+func (l *CheckLimits) Checker() checker.Limits {
+	return checker.Limits{MemoryBytes: l.memory << 20, Algorithm: checker.Algorithm(l.Algorithm)}
+}
+
+// CheckRun checks the recorded run in dir, and shows the progress on errs. Every command that prints the
+// verdict of a run gets it here. The run's own workload applies, unless workload names another. An empty
+// certificate is not written.
+func (l *CheckLimits) CheckRun(
+	ctx context.Context, errs io.Writer, dir harness.Dir, workload string, certificate harness.Output,
+) (verdict.Result, error) {
+	ctx, cancel := judge.WithTimeLimit(ctx, l.Time)
+	defer cancel()
+	ctx, shown := terminal.ShowCheckProgress(ctx, errs)
+	defer shown.Close()
+
+	o := harness.JudgeOptions{Limits: l.Checker(), Certificate: certificate, ConfirmViolationsOnly: l.IsSearch}
+	r, err := runcommand.Judge(ctx, dir, workload, o)
+	if r.Verdict == "" {
+		return verdict.Result{}, err
+	}
+	return verdict.Result{Result: r, WriteErr: err}, nil
+}
+
+// CheckAfterRun checks the run that cmd has recorded in dir. If the check times out or is interrupted, the error
+// tells the user how to retry it.
+func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (verdict.Result, error) {
+	ctx := cmd.Context()
+	if ctx.Err() != nil {
+		// After a Ctrl-C, still check the history, but only briefly.
+		ctx, limits.Time = context.WithoutCancel(ctx), min(limits.Time, interruptedCheckTime)
+	}
+	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", harness.Output{})
+	if errors.Is(err, harness.ErrCheckTimeout) || errors.Is(err, harness.ErrInterrupted) {
+		err = fmt.Errorf("%w\nThe history is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
+	}
+	return result, err
+}
+
+// interruptedCheckTime is the time limit for checking an interrupted run and writing its report.
+const interruptedCheckTime = time.Second
+
+// RunnerOptions returns the options of a runner that keeps its runs in store, and prints its progress to out.
+func RunnerOptions(out io.Writer, store string, limits CheckLimits) experiment.Options {
+	progress := func(line string) { terminal.PrintLine(out, "%s", line) }
+	return experiment.Options{Store: store, Version: Version, Judge: limits.CheckQuietly, Progress: progress}
+}
+
+// CheckQuietly checks the run in dir as one of many, and shows no progress.
+func (l *CheckLimits) CheckQuietly(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+	limits := *l
+	limits.IsSearch = true
+	result, err := limits.CheckRun(ctx, io.Discard, dir, "", harness.Output{})
+	return result.Result, errors.Join(err, result.WriteErr)
+}

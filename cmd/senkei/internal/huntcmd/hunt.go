@@ -1,0 +1,131 @@
+// Package huntcmd implements "senkei hunt", which tries one attack after another on a store. Package hunt chooses
+// and runs the attacks.
+package huntcmd
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/replaycmd"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/harness"
+	"senkei/internal/base/checkout"
+	"senkei/internal/extras/hunt"
+	"senkei/internal/run/runcommand"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/runtimes"
+)
+
+// huntFlags are the flags of "senkei hunt".
+type huntFlags struct {
+	runsetup.Options
+	store     string
+	json      bool
+	keepGoing bool
+	limits    cli.CheckLimits
+}
+
+func Hunt() *cobra.Command {
+	var f huntFlags
+	cmd := &cobra.Command{
+		Use:   "hunt",
+		Short: "Play every attack that a store allows, until one finds a violation",
+		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+	}
+	flags := cmd.Flags()
+	runcommand.AddSystemFlags(flags, &f.Options)
+	flags.DurationVar((*time.Duration)(&f.Time), "budget", 5*time.Minute, "how long to hunt, 30s or more; the last run is played to its end")
+	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
+	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9; without it, the description's own number, and also 1")
+	flags.StringVar(&f.Workload, "workload", "", "use only the workload `NAME` (default: all that the store supports)")
+	flags.StringVar(&f.Isolation, "isolation", "",
+		"isolation that transactions request, such as repeatable-read (default: the first in its description)")
+	flags.StringArrayVar(&f.NodeArgs, "node-arg", nil,
+		"a flag for every node of the reference store; may be given several times")
+	flags.StringVar(&f.Bug, "bug", "", "build the reference node with the known bug `NAME`; the hunt gets no hint of it")
+	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
+	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each symptom")
+	runcommand.AddSkipFlag(flags, &f.Options)
+	runcommand.AddDiskFlag(flags, &f.Disk)
+	flags.StringVar(&f.store, "results", checkout.ResultsDir(), cli.ResultsUsage)
+	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
+	f.limits.AddFlags(cmd)
+	return cmd
+}
+
+// newHunt returns the hunt that the flags describe.
+func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
+	f.Version = cli.Version
+	if !cmd.Flags().Changed("seed") {
+		var err error
+		if f.Seed, err = runsetup.DefaultSeed(); err != nil {
+			return nil, err
+		}
+	}
+
+	h, err := hunt.New(cmd.Context(), hunt.Settings{
+		Setup: f.Options, NodesGiven: cmd.Flags().Changed("nodes"), KeepGoing: f.keepGoing, Known: cli.KnownFailures(cmd),
+		Store: f.store, Command: cli.StoreCommandLine(cmd, "run"),
+	})
+	if err := cmp.Or(err, f.limits.Validate()); err != nil {
+		return nil, err
+	}
+
+	// Only a run on real nodes is judged for long enough to show the progress of its checks.
+	f.limits.IsSearch = true
+	h.Judge = f.limits.CheckQuietly
+	if !h.IsSimulated() {
+		h.Judge = func(_ context.Context, dir harness.Dir) (harness.Result, error) {
+			result, err := cli.CheckAfterRun(cmd, dir, f.limits)
+			return result.Result, err
+		}
+	}
+	return h, nil
+}
+
+func (f *huntFlags) run(cmd *cobra.Command) error {
+	ctx, out, began := cmd.Context(), cmd.OutOrStdout(), time.Now()
+	if f.json {
+		out = cmd.ErrOrStderr()
+	}
+	h, err := f.newHunt(cmd)
+	if err != nil {
+		return err
+	}
+
+	terminal.PrintLine(out, "Senkei: hunting in %s for %v, seed %d", h.System.Name, h.Budget(), f.Seed)
+	cli.PrintServices(out, h.System)
+	if h.IsSimulated() {
+		cli.PrintBuilding(out, h.System)
+	} else if err := runcommand.RemoveCrashed(ctx, out); err != nil {
+		return err
+	}
+
+	stop := followHunt(out, h, cli.IsVerbose(cmd))
+	outcome, failure := h.Run(ctx)
+	stop()
+	if outcome.Tally == nil { // no run has ended
+		return failure
+	}
+
+	verdict := huntText(outcome, f.keepGoing, time.Since(began))
+	cli.AddJournalCommand(cmd, verdict, outcome.Groups)
+	cli.RecordJUnit(ctx, huntCases(h.System.Name, outcome, verdict)...)
+
+	// Shrinking takes a while, so the run is named before it. The verdict comes last.
+	if outcome.ExitCode == cli.ExitInvalid && outcome.Run != "" {
+		terminal.PrintLine(terminal.AsCode(out), "Found a violation: %s", outcome.Run)
+	}
+	if outcome.Shrinking != nil {
+		replaycmd.ShrinkFound(cmd, out, h.Settings, f.limits, outcome)
+	}
+	verdict.Print(out, cli.IsVerbose(cmd))
+	if f.json {
+		failure = cmp.Or(failure, harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), outcome))
+	}
+	return cmp.Or(failure, cli.ExitWith(outcome.Tally.ExitCode()))
+}

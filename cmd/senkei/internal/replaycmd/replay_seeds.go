@@ -1,0 +1,340 @@
+package replaycmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/checker"
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
+	"senkei/harness"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/signature"
+	"senkei/internal/check/tally"
+	"senkei/internal/extras/replay"
+	"senkei/internal/extras/replay/proof"
+	"senkei/internal/extras/replay/recording"
+	"senkei/internal/run/usage"
+)
+
+// This file implements "senkei replay --seeds" and --save. Package replay prepares the trial, and package proof has
+// the rule.
+
+// autoSeeds is the value of a bare --seeds.
+const autoSeeds = "auto"
+
+// replayOperand returns the run among the arguments, and the value of --seeds. That value is optional, so pflag takes
+// the 40 of "--seeds 40" for an argument.
+func replayOperand(args []string, seeds string) (run, value string, _ error) {
+	if len(args) != 2 || seeds != autoSeeds {
+		if err := cobra.ExactArgs(1)(nil, args); err != nil {
+			return "", "", usage.Wrap(err)
+		}
+		return args[0], seeds, nil
+	}
+	_, _, firstIsSeeds := harness.ParseSeeds(args[0])
+	_, _, lastIsSeeds := harness.ParseSeeds(args[1])
+	if firstIsSeeds && !lastIsSeeds {
+		return args[1], args[0], nil
+	}
+	return args[0], args[1], nil
+}
+
+// parseTrialSeeds parses the value of --seeds.
+func parseTrialSeeds(text string) (proof.Limits, error) {
+	first, last, ok := harness.ParseSeeds(text)
+	isRange := strings.Contains(text, "-")
+	switch {
+	case text == "" || text == autoSeeds:
+		return proof.Limits{}, nil
+	case !ok || last == 0 || last >= proof.ReservedSeed:
+	case isRange && last-first < proof.TriesMax:
+		return proof.Limits{First: first, Last: last}, nil
+	case !isRange && last <= proof.TriesMax:
+		return proof.Limits{Count: int(last)}, nil
+	}
+	return proof.Limits{}, usage.Errorf("--seeds %q: write a count such as 40, or a range such as 1-100; "+
+		"at most %s seeds, all below 2^40", text, textfmt.Number(proof.TriesMax))
+}
+
+// replaySeeds runs the trial of a run or a scenario, and saves the scenario if asked to.
+func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) error {
+	if cmd.Flags().Changed("tries") && cmp.Or(f.seeds, autoSeeds) == autoSeeds {
+		f.seeds = strconv.Itoa(f.tries)
+	}
+	limits, err := parseTrialSeeds(f.seeds)
+	if err := cmp.Or(err, f.checkSave(run)); err != nil {
+		return err
+	}
+	run.Known = append(run.Known, cli.KnownFailures(cmd)...)
+	switch {
+	case run.ChangesRuntime():
+		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
+	case run.Kind != recording.Planned && run.Target().IsZero():
+		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
+	}
+	if f.save != "" && f.seeds == "" {
+		if saved, err := f.saveScenario(cmd, run); saved || err != nil {
+			return err
+		}
+	}
+	if latest, err := filepath.EvalSymlinks(filepath.Join(f.Store, "latest")); err == nil {
+		defer f.MarkLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
+	}
+
+	// A given number of seeds takes as long as it takes.
+	o := replay.TrialOptions{Budget: f.within, NeedsScenario: f.save != ""}
+	if limits == (proof.Limits{}) {
+		o.Budget = cmp.Or(f.within, replay.TrialTime(run))
+	}
+	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		trial, err := s.Trial(cmd.Context(), o)
+		if err != nil {
+			return err
+		}
+		return f.prove(cmd, s, trial, limits)
+	})
+}
+
+func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.Trial, limits proof.Limits) error {
+	run := s.Recording
+	result, err := f.runTrial(cmd, run, trial, limits)
+	if err != nil {
+		return err
+	}
+
+	conclusion := result.Verdict()
+	if conclusion.Status == checker.Valid && s.OtherMachine != "" {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
+			"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
+	}
+	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
+		return err
+	}
+	if f.save != "" {
+		saved, err := f.saveScenario(cmd, run)
+		if err != nil || saved && f.seeds == "" {
+			return err
+		}
+		if !saved {
+			terminal.PrintLine(f.out, "%s was not written, because its scenario has not failed yet.", f.save)
+		}
+	}
+	return cli.ExitWith(conclusion.Status.ExitCode())
+}
+
+// runTrial runs a trial, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
+func (f *replayFlags) runTrial(
+	cmd *cobra.Command, run *recording.Recording, trial *proof.Trial, limits proof.Limits,
+) (*proof.Result, error) {
+	line := terminal.NewStatusLine(cmd.ErrOrStderr())
+	defer line.Erase()
+	began := time.Now()
+	shown := began
+	return trial.Run(cmd.Context(), limits, func(r *proof.Result) {
+		n := len(r.Tries)
+		position := strconv.Itoa(n)
+		if tried := len(r.Places); tried > 0 {
+			position = fmt.Sprintf("%d, at %s", n+tried, r.Places[tried-1].Place)
+		} else if limits.Count > 0 {
+			left := textfmt.EstimateTimeLeft(time.Since(began), float64(n), float64(limits.Count))
+			position += fmt.Sprintf(" of %d%s", limits.Count, textfmt.TimeLeftClause(left))
+		}
+		switch {
+		case run.Kind == recording.Live:
+			terminal.PrintLine(f.out, "  %s: %s  %s", position, describeTry(r.Tries[n-1], !trial.Target.IsZero()), r.Tries[n-1].Dir)
+		case line.Width > 0 || time.Since(shown) > 10*time.Second:
+			shown = time.Now()
+			line.Redraw(fmt.Sprintf("  Run %s: the failure came back in %d", position, r.Now.Found))
+		}
+	})
+}
+
+// proofText returns the verdict on a fix, with the next step.
+func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r *proof.Result) *verdict.Text {
+	conclusion := r.Verdict()
+	v := verdict.New(conclusion.Status, verdict.Word(conclusion.Status), conclusion.Summary)
+	v.Add(verdict.RankEssential, "%s", strings.TrimSpace(r.String()+" "+conclusion.Reason))
+	v.Add(verdict.RankExplanation, "The failure: %s", run.Target().Line)
+	addTrialNotes(v, r)
+	isInTheWay := conclusion.Status == checker.Invalid || r.Starves() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
+	example := r.Example()
+	if example != nil && isInTheWay {
+		if example.Outcome != tally.Violated && example.Signature != "" { // the warnings explain the others
+			v.Add(verdict.RankEssential, "  %s", example.Reason)
+		}
+		v.AddCode(verdict.RankLink, "Example", string(example.Dir))
+	}
+	if conclusion.Status == checker.Valid && run.Scenario == nil {
+		v.Add(verdict.RankList, "A change can also move a bug out of one scenario's reach, so hunt again.")
+	}
+
+	again := seedsCommand(cmd, run.Name())
+	hasCameBack := example != nil && example.CameBack
+	mayBeFailingBuild := r.Repeat == nil || r.Repeat.CameBack
+	switch other := r.OtherExample(); {
+	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
+	case r.IsMeasurement && r.Before.Found > 0:
+		addBaseline(v, r)
+		v.AddCode(verdict.RankLink, "After the fix", again.String())
+	case r.IsMeasurement && mayBeFailingBuild && other != nil:
+		v.Add(verdict.RankEssential, "No rate is kept, because the tries failed only in other ways.")
+		v.Add(verdict.RankEssential, "If that is the same bug, prove its fix with one of those runs. If it is another, fix that first.")
+		v.AddCode(verdict.RankLink, "Measure", seedsCommand(cmd, string(other.Dir)).String())
+	case !hasCameBack && len(r.Unlisted()) > 0:
+		addKnownAdvice(v, cmd, run, r.Unlisted())
+	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
+		v.Add(verdict.RankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
+	case conclusion.Status == checker.Unknown && r.MayHideFailure():
+		v.Add(verdict.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
+	case conclusion.Status == checker.Unknown && r.LacksAttack():
+		v.Add(verdict.RankEssential, "If a step waits for something that has changed, adapt the schedule, and sweep with it again.")
+	case isInTheWay:
+	case r.IsMeasurement:
+		v.Add(verdict.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
+		v.AddCode(verdict.RankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
+	case conclusion.Status == checker.Unknown:
+		v.AddCode(verdict.RankLink, "Confirm", again.Args(strconv.Itoa(r.TriesAdvised())).String())
+	case run.Kind == recording.Simulated && run.Scenario == nil && f.save == "":
+		v.AddCode(verdict.RankLink, "Keep it", replayOnSameStore(cmd, run.Name()).Flag("save", "scenario.yaml").String())
+	}
+	return v
+}
+
+// addBaseline gives the rate that a measurement has stored, and the terms of a confirmation.
+func addBaseline(v *verdict.Text, r *proof.Result) {
+	needed := textfmt.Number(r.PassesNeeded()) + " passes"
+	if r.TriesNeeded() > r.PassesNeeded() {
+		needed = fmt.Sprintf("%s tries, with %s", textfmt.Number(r.TriesNeeded()), needed)
+	}
+	v.Add(verdict.RankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s.",
+		r.Before.Found, r.Before.Total(), needed)
+
+	if r.OtherExample() != nil {
+		v.Add(verdict.RankEssential, "The other failures must go too, unless they are other bugs and --known FILE lists them.")
+	}
+}
+
+// unlistedShownMax bounds the signatures that addKnownAdvice prints without --verbose.
+const unlistedShownMax = 3
+
+// addKnownAdvice says how to go on if only other failures stand in the way of a confirmation. Senkei cannot tell whether
+// they are the same bug, so the user must decide.
+func addKnownAdvice(v *verdict.Text, cmd *cobra.Command, run *recording.Recording, unlisted []string) {
+	again := replayOnSameStore(cmd, run.Name())
+	file := "known.txt"
+	if flag := cmd.Flags().Lookup("known"); flag != nil && flag.Changed {
+		file = flag.Value.String()
+	} else {
+		again = again.Flag("known", file)
+	}
+
+	v.Add(verdict.RankEssential, "One bug may fail in several ways, so the fix may be incomplete.")
+	v.Add(verdict.RankEssential, "If this is another bug, copy its signature to %s, and run again.", file)
+	for i, line := range unlisted {
+		r := verdict.RankLink
+		if i >= unlistedShownMax {
+			r = verdict.RankVerbose
+		}
+		v.AddCode(r, signature.Label, line)
+	}
+	v.AddCode(verdict.RankLink, "Again", again.Flag("seeds", true).String())
+}
+
+func addTrialNotes(v *verdict.Text, r *proof.Result) {
+	for _, line := range slices.Concat(r.OtherFailures(), r.Doubts(), r.Warnings) {
+		v.Warn("%s", line)
+	}
+}
+
+func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdict.Text, r *proof.Result) error {
+	v.Print(f.out, cli.IsVerbose(cmd))
+	if !f.json {
+		return nil
+	}
+	conclusion := r.Verdict()
+	return harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
+		Verdict   checker.Status `json:"verdict"`
+		Confirmed bool           `json:"fix_confirmed"`
+		Luck      float64        `json:"luck"`
+		RateBound float64        `json:"rate_bound"`
+		*proof.Result
+	}{v.Status, conclusion.Status == checker.Valid, r.Luck(), r.RateBound(), r})
+}
+
+// seedsCommand returns the command that tests a fix.
+func seedsCommand(cmd *cobra.Command, run string) cmdline.Command {
+	return replayOnSameStore(cmd, run).Flag("seeds", true)
+}
+
+// replayOnSameStore returns the command that replays a run on the store that cmd has chosen.
+func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
+	return cmdline.Senkei("replay", run).Args(cli.GivenFlags(cmd, "--system", "--set", "--binary", "--upgrade", "--pack", "--node",
+		"--known", "--compose", "--compose-nodes", "--compose-port", "--compose-data", "--compose-allow")...)
+}
+
+// provesNothing returns the warning on a replay of a failure that passed by another course.
+func provesNothing(cmd *cobra.Command, run string) string {
+	return fmt.Sprintf("One pass on another course proves nothing: any change can make a seed miss the bug. "+
+		"To test a fix, run `%s`.", seedsCommand(cmd, run))
+}
+
+func (f *replayFlags) saveOutput() harness.Output {
+	return harness.Output{Flag: "--save", Path: f.save, Mark: recording.ScenarioMark}
+}
+
+func (f *replayFlags) checkSave(run *recording.Recording) error {
+	switch {
+	case f.save == "":
+		return nil
+	case run.Kind == recording.Planned:
+		return usage.Errorf("--save: a plan is one file already; keep its %s", recording.FailureFile)
+	case !recording.IsScenarioName(f.save):
+		return usage.Errorf("--save %s: end the name with .yaml", f.save)
+	}
+	_ = os.MkdirAll(filepath.Dir(f.save), 0o755) // Validate reports a missing folder
+	if err := f.saveOutput().Validate(); err != nil {
+		return usage.Wrap(err)
+	}
+	if err := run.MayReplace(f.save); err != nil {
+		return usage.Errorf("--save %s: %w; remove it or name another", f.save, err)
+	}
+	return nil
+}
+
+// saveScenario writes the run's scenario to the file of --save, if its rate is known.
+func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording) (saved bool, _ error) {
+	s, err := run.KeptScenario()
+	if err != nil || s == nil || s.Before.Found == 0 {
+		return false, err
+	}
+	if err := f.checkSave(run); err != nil { // again, because the trial may have taken minutes
+		return false, err
+	}
+	s.Known = run.Known
+	s.Before.Build = ""
+	s.Before.LastSeed = 0
+	err = f.saveOutput().Write(cmd.Context(), func(w io.Writer) error { return s.Write(w, filepath.Dir(f.save)) })
+	if err != nil {
+		return false, err
+	}
+	for _, pair := range s.Test.Set {
+		if name, value, _ := strings.Cut(pair, "="); filepath.IsAbs(value) {
+			terminal.PrintLine(f.out, "Warning: the value of %s is an absolute path, which another machine may lack.", name)
+		}
+	}
+	terminal.PrintLine(terminal.AsCode(f.out), "Saved. Run it with `%s`, or in a Go test with storetest.Replay(t, %q).",
+		cmdline.Senkei("replay", f.save), f.save)
+	return true, nil
+}

@@ -1,0 +1,52 @@
+package replaycmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdict"
+	"senkei/internal/extras/replay"
+)
+
+// This file prints the replay of a run of the harness on virtual time.
+
+// replaySimulated repeats a run. With --stacks-at, it prints the goroutines' stacks instead of a verdict.
+func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) error {
+	recorded := s.Recorded
+	if f.stacksAt > 0 {
+		stacks, err := s.Simulator.Stacks(cmd.Context(), recorded.Spec, f.stacksAt)
+		fmt.Fprint(terminal.AsCode(f.out), stacks)
+		return err
+	}
+
+	again, err := s.Loop.Repeat(cmd.Context(), recorded)
+	if err != nil {
+		return err
+	}
+
+	isExact := f.printCourse(s, again.Digest)
+	hasStoppedFailing := !recorded.Result.Signature.IsZero() && again.Result.Signature.IsZero()
+	if hasStoppedFailing && !isExact {
+		again.Result.Notes = append(again.Result.Notes, provesNothing(cmd, string(recorded.Dir)))
+	}
+	return cli.PrintResult(cmd, verdict.Result{Result: again.Result}, f.json)
+}
+
+// printCourse says whether a replay with the given digest was the same as the recorded run.
+func (f *replayFlags) printCourse(s *replay.Session, digest string) (isExact bool) {
+	recorded := s.Recorded
+	switch recorded.Digest {
+	case "": // the recorded run was interrupted
+	case digest:
+		terminal.PrintLine(f.out, "The run repeated exactly: digest %s", digest)
+	default:
+		terminal.PrintLine(f.out, "The run took another course: digest %s, recorded was %s", digest, recorded.Digest)
+		if s.OtherMachine != "" {
+			terminal.PrintLine(f.out, "The machine may be the cause: %s.", s.OtherMachine)
+		}
+	}
+	return digest == recorded.Digest
+}

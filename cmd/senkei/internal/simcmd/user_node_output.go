@@ -1,0 +1,76 @@
+package simcmd
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"senkei/checker"
+	"senkei/cmd/senkei/internal/verdict"
+	"senkei/harness"
+	"senkei/harness/simulation"
+	"senkei/harness/simulation/trial"
+	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/extras/replay/recording"
+)
+
+// This file holds the paragraphs of the verdict of "senkei sim --node".
+
+// addScope says which rules a valid trial has checked.
+func addScope(v *verdict.Text, profile simulation.Profile, unchecked []string) {
+	if profile.Judged != "" {
+		v.Add(verdict.RankEssential, "Judged: %s", profile.Judged)
+	}
+	if len(unchecked) > 0 {
+		v.Warn("These rules of Raft were not checked, because the node's status lacks fields:")
+	}
+	for _, line := range unchecked {
+		v.Add(verdict.RankWarning, "  %s", line)
+	}
+}
+
+// userNodeFailureText returns the verdict on a failed seed, without its links.
+func userNodeFailureText(status checker.Status, failed *trial.Failed, shrunk simulation.Shrunk) *verdict.Text {
+	headline, story, _ := strings.Cut(strings.TrimSpace(trial.Tell(failed, shrunk)), "\n")
+	v := verdict.New(status, verdict.Word(status), headline)
+	if failed.Difference != nil {
+		for line := range strings.SplitSeq(story, "\n") {
+			v.Add(verdict.RankEssential, "%s", line)
+		}
+		return v
+	}
+	// Half a story would mislead, so a long one is left to --verbose. The links may take five lines.
+	lines := strings.Split(story, "\n")
+	importance := verdict.RankVerbose
+	if v.HasRoomFor(lines, 5) {
+		importance = verdict.RankExplanation
+	}
+	for _, line := range lines {
+		if shrunk.Stopped != "" && line == shrunk.Caveat() {
+			v.Add(verdict.RankEssential, "%s", line)
+		} else {
+			v.Add(importance, "%s", line)
+		}
+	}
+	if importance == verdict.RankVerbose {
+		var faults []string
+		for _, step := range shrunk.Plan.Faults {
+			faults = append(faults, step.Fault.String())
+		}
+		v.Add(verdict.RankEssential, "Faults of this run: %s.", cmp.Or(textfmt.JoinClauses(faults, verdict.NamedFaultsMax), "none"))
+		v.Add(verdict.RankEssential, "It has %s; --verbose lists its steps.", textfmt.Count(len(shrunk.Plan.Operations), "operation"))
+	}
+	return v
+}
+
+// addSavedPlan adds the links to the failed plan in dir.
+func addSavedPlan(v *verdict.Text, dir harness.Dir) {
+	if _, err := os.Stat(dir.Report()); err == nil {
+		v.AddCode(verdict.RankLink, "Report", dir.Report())
+	} else {
+		v.Warn("No report was written. To write one, replay the run.")
+	}
+	v.AddCode(verdict.RankLink, "Reproduce", cmdline.Senkei("replay", filepath.Join(string(dir), recording.FailureFile)).String())
+}

@@ -1,0 +1,151 @@
+package simcmd
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"senkei/cmd/senkei/internal/cli"
+	"senkei/harness"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/extras/sweep"
+	"senkei/internal/extras/sweep/seedsearch"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/experiment/simrunner"
+	"senkei/internal/run/runcommand"
+	"senkei/internal/run/runsetup"
+	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
+	"senkei/nemesis"
+	"senkei/workloads"
+)
+
+// This file implements "senkei sim SYSTEM", which runs a Go store on virtual time, once for each seed.
+
+// defaultVirtualSeeds is the default of --seeds with --system, where a seed takes seconds and not milliseconds.
+const defaultVirtualSeeds = "1-100"
+
+// addVirtualFlags adds the flags that only a Go store has.
+func (f *Flags) addVirtualFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+cli.GoSystems)
+	flags.StringArrayVar(&f.virtual.Set, "set", nil, runcommand.SetUsage)
+	flags.StringArrayVar(&f.virtual.NodeArgs, "node-arg", nil,
+		"with the SYSTEM node, a flag for every node; may be given several times")
+	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,
+		"with SYSTEM, the virtual time of each run; 0 leaves it to the seed")
+	flags.StringVar(&f.cover, "cover", "",
+		"with SYSTEM, write a Go coverage profile of all seeds to this `FILE`, and list the largest functions that none entered")
+	runcommand.AddSkipFlag(flags, &f.virtual)
+	runcommand.AddDiskFlag(flags, &f.Disk)
+	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
+}
+
+// planVirtualSweep validates the flags, and returns the store and its sweep. It prints the notes on a schedule.
+func (f *Flags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems.System, seedsearch.Sweep, error) {
+	flags, setup := cmd.Flags(), f.virtual
+	hasSchedule := setup.ScheduleFile != ""
+	var err error
+	switch {
+	case hasSchedule:
+		f.Profile = ""
+		err = cli.RefuseFlags(flags, "draws the faults, which --schedule fixes: leave out one of them", "profile")
+	case !flags.Changed("profile"):
+		f.Profile = nemesis.MixedProfile
+	}
+	if err := cmp.Or(err, usage.CheckRange("--jobs", f.Jobs, 1, 256), f.Limits.Validate(), f.validateCover(),
+		cli.RefuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
+		return systems.System{}, seedsearch.Sweep{}, err
+	}
+	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, harness.Virtual
+	setup.Profile, setup.Workload, setup.NodeCount = f.Profile, f.Workload, cmp.Or(f.UserNode.nodes, 3)
+	setup.Disk = f.Disk
+	setup.Clients, setup.Keys, setup.OpsPerKey = runsetup.DefaultClients, runsetup.DefaultKeys, runsetup.DefaultOpsPerKey
+	setup.OpTimeout = harness.Duration(runsetup.DefaultOpTimeout)
+	sys, err := setup.ResolveSystem(cmd.Context())
+	if err == nil {
+		explicit := runsetup.Explicit{NodeCount: f.UserNode.nodes > 0, Nemesis: true, Rate: true, Time: setup.Time != 0}
+		err = setup.ApplyDefaults(sys, explicit)
+	}
+	if err != nil {
+		return sys, seedsearch.Sweep{}, err
+	}
+	w := seedsearch.Sweep{
+		Setup: setup, First: seeds.First, Last: seeds.Last,
+		Resizable: f.UserNode.nodes <= 0 && sys.IsResizable() && !hasSchedule, // it was written for the described cluster
+		Command:   cli.StoreCommandLine(cmd, "run").Args(cli.GivenFlags(cmd, "--schedule")...),
+	}
+	if !flags.Changed("workload") {
+		w.OtherWorkloads = seedsearch.FurtherWorkloads(sys)
+	}
+	notes, err := w.Validate(cmd.Context(), sys)
+	if err == nil && f.worker < 0 {
+		printNotes(cmd.ErrOrStderr(), notes)
+	}
+	f.virtual.Skip, f.Workload = w.Setup.Skip, w.Setup.Workload
+	return sys, w, err
+}
+
+// runVirtualSweep runs the seeds, and prints their tally. A worker of a campaign runs only its share of them, and prints
+// each result as JSON.
+func (f *Flags) runVirtualSweep(cmd *cobra.Command) error {
+	ctx, errs := cmd.Context(), cmd.ErrOrStderr()
+	if !cmd.Flags().Changed("seeds") {
+		f.Seeds = defaultVirtualSeeds
+	}
+	seeds, err := f.seedRange(cmd)
+	if err != nil {
+		return err
+	}
+	sys, w, err := f.planVirtualSweep(cmd, seeds)
+	if err != nil {
+		return err
+	}
+	f.virtualArgs = cli.GivenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip", "--schedule")
+	if f.Workload == workloads.Register().Name { // f.Args leaves it out
+		f.virtualArgs = append(f.virtualArgs, cli.GivenFlags(cmd, "--workload")...)
+	}
+	loop := &experiment.Loop{Jobs: f.Jobs}
+	if f.worker >= 0 {
+		w.Offset, w.Stride = uint64(f.worker), uint64(f.Jobs)
+		loop.Jobs = 1
+	}
+
+	cli.PrintBuilding(errs, sys)
+	options := simrunner.Options{Options: cli.RunnerOptions(errs, f.Store, f.Limits), Cover: f.cover != "", ReviewsKeptRuns: true}
+	s, err := simrunner.New(ctx, sys, w.Setup.Test, options)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	loop.Runner = s
+	sys = s.System()
+	if f.budget > 0 {
+		loop.Deadline = time.Now().Add(f.budget)
+	}
+
+	if f.worker >= 0 {
+		out := json.NewEncoder(cmd.OutOrStdout())
+		return f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
+	}
+	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
+	fmt.Fprintf(errs, "Senkei: %s of %s, %s, workload %s, %s\n",
+		f.describeSeeds(seeds), sys.Name, f.faultSource(), names, textfmt.Count(f.Jobs, "job"))
+	t, stop := f.followSweep(errs, seeds)
+	err = f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error {
+		t.Add(r)
+		return nil
+	})
+	stop()
+	if !loop.HasTimeFor(0) && err == nil {
+		t.NoteDeadline(seeds.First)
+	}
+	if options.Cover && t.Tally.Total().Runs > 0 {
+		err = cmp.Or(err, f.reportCoverage(cmd, s.Coverage()))
+	}
+	return f.reportSweep(cmd, t, seeds, err)
+}

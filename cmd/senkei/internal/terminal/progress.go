@@ -1,0 +1,197 @@
+package terminal
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"senkei/harness"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+)
+
+// This file implements two progress displays on top of StatusLine: RunProgress while a test runs, and
+// TemporaryLine while its history is checked.
+
+// logInterval is how often RunProgress prints a line if the output is not a terminal.
+const logInterval = 5 * time.Second
+
+// noticesMax limits how many violations are printed individually during a run. Further violations are only
+// counted in the progress line.
+const noticesMax = 10
+
+// RunProgress displays a run's progress. On a terminal it redraws one line. Otherwise it prints a line
+// every logInterval. Either way, each fault and the first violations get a line of their own.
+type RunProgress struct {
+	*StatusLine
+	planned    time.Duration
+	last       harness.Snapshot // baseline for computing the rate
+	rate       float64
+	nextAt     time.Duration
+	violations int    // violations seen so far
+	healErrors int    // faults whose healing had failed at the latest snapshot
+	awaited    string // last phase for which "still waiting" was printed
+}
+
+func NewRunProgress(out io.Writer, planned time.Duration) *RunProgress {
+	return &RunProgress{StatusLine: NewStatusLine(out), planned: planned}
+}
+
+func (p *RunProgress) Show(s harness.Snapshot) {
+	for _, fault := range s.Injected {
+		p.PrintPermanent(fmt.Sprintf("%8.1f s  %s", fault.Start.Seconds(), textfmt.Truncate(fault.Text, SentenceRunes)))
+	}
+	for _, v := range s.Noticed {
+		p.violations++
+		if p.violations <= noticesMax {
+			p.printViolation(v)
+		}
+	}
+	for _, failure := range s.HealErrors[min(p.healErrors, len(s.HealErrors)):] {
+		p.PrintPermanent("  " + textfmt.Truncate(failure, SentenceRunes) + "; trying again")
+	}
+	p.healErrors = len(s.HealErrors)
+	if s.Awaits != "" && p.awaited != s.Phase {
+		p.awaited = s.Phase
+		p.PrintPermanent("  still waiting for " + s.Awaits)
+	}
+	if gone := s.Elapsed - p.last.Elapsed; gone >= time.Second {
+		p.rate = float64(s.Counts.Total()-p.last.Counts.Total()) / gone.Seconds()
+		p.last = s
+	}
+	if p.Width > 0 {
+		p.Redraw(p.text(s))
+	} else if s.Elapsed >= p.nextAt {
+		p.nextAt = s.Elapsed + logInterval
+		p.Redraw(p.text(s))
+	}
+}
+
+// printViolation prints a violation on a line of its own, which the progress line does not overwrite.
+func (p *RunProgress) printViolation(v harness.Violation) {
+	where := "among the transactions"
+	if v.Key != "" {
+		where = "on key " + history.ShowKey(v.Key)
+	}
+	p.PrintPermanent(fmt.Sprintf("  violation %s at %.1f s", where, v.At.Seconds()))
+}
+
+// text formats the progress line. On a narrow terminal it drops the least important fields, to keep
+// the leader, the nodes that are down and the faults visible.
+func (p *RunProgress) text(s harness.Snapshot) string {
+	faults := slices.Clone(s.Faults)
+	for _, fault := range s.Injecting {
+		faults = append(faults, textfmt.FaultInjecting.Describe(fault))
+	}
+	for _, fault := range s.Healing {
+		faults = append(faults, textfmt.FaultHealing.Describe(fault))
+	}
+	parts := []string{
+		fmt.Sprintf("%10s", p.describeTime(s.Elapsed)), s.Phase,
+		textfmt.Number(s.Counts.OK) + " ok",
+		textfmt.Number(s.Counts.Failed) + " failed", textfmt.Number(s.Counts.Unknown) + " unknown",
+		fmt.Sprintf("%.0f/s", p.rate), "", "", "", "", cmp.Or(strings.Join(faults, "; "), "no fault"),
+	}
+	const ok, fail, unknown, rate, leader, term, down, violated = 2, 3, 4, 5, 6, 7, 8, 9
+	if s.OnlyProgram {
+		clear(parts[ok : rate+1])
+	}
+	if s.Leader != "" {
+		parts[leader] = fmt.Sprintf("leader %s", s.Leader)
+		if s.Term > 0 {
+			parts[term] = fmt.Sprintf("term %d", s.Term)
+		}
+	} else if s.Led {
+		parts[leader] = "no leader"
+	}
+	if len(s.Down) > 0 {
+		parts[down] = textfmt.JoinNames(s.Down, func(n history.NodeID) string { return string(n) }) + " silent"
+	}
+	if s.Violations > 0 {
+		parts[violated] = textfmt.Count(s.Violations, "key") + " violated"
+	}
+	text := joinNonEmpty(parts)
+	for _, spare := range []int{term, rate, fail, unknown, ok} {
+		if p.Width == 0 || utf8.RuneCountInString(text) < p.Width {
+			break
+		}
+		parts[spare] = ""
+		text = joinNonEmpty(parts)
+	}
+	return text
+}
+
+// describeTime returns the time that the clients have left. The phases after that have no fixed length.
+func (p *RunProgress) describeTime(elapsed time.Duration) string {
+	if elapsed >= p.planned {
+		return "ending"
+	}
+	return textfmt.TimeLeft(p.planned - elapsed)
+}
+
+// joinNonEmpty joins the parts that are not empty.
+func joinNonEmpty(parts []string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), "  ")
+}
+
+// TemporaryLine is a status line that is erased in the end. Text written to it appears above that line.
+type TemporaryLine struct {
+	*StatusLine
+	Out  io.Writer
+	stop func()
+}
+
+// ShowCheckProgress starts a progress display on out, if that is a terminal. Run the check with the returned context,
+// through which it reports its progress. The caller must close the returned TemporaryLine.
+func ShowCheckProgress(ctx context.Context, out io.Writer) (context.Context, *TemporaryLine) {
+	w := &TemporaryLine{StatusLine: NewStatusLine(out), Out: out, stop: func() {}}
+	if w.Width == 0 {
+		return ctx, w
+	}
+	gauge := &harness.Gauge{}
+	w.stop = startTicker(RedrawInterval, func() { w.Redraw(CheckProgressText(gauge.Show(), TimeLeft(ctx))) })
+	return harness.WithGauge(ctx, gauge), w
+}
+
+// Write prints text above the progress line.
+func (p *TemporaryLine) Write(text []byte) (int, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.end(EraseSequence)
+	return p.Out.Write(text)
+}
+
+// Close stops the updates and erases the progress line.
+func (p *TemporaryLine) Close() {
+	p.stop()
+	p.Erase()
+}
+
+// TimeLeft returns the time until ctx's deadline, or 0 if it has none.
+func TimeLeft(ctx context.Context) time.Duration {
+	end, bounded := ctx.Deadline()
+	if !bounded {
+		return 0
+	}
+	return max(time.Until(end), 0)
+}
+
+func CheckProgressText(p harness.Progress, left time.Duration) string {
+	doing := fmt.Sprintf("read %s", formatBytes(float64(p.Read)))
+	switch {
+	case p.Violated:
+		doing = "INVALID; looking for the details"
+	case p.Keys > 0 && p.Judged < p.Keys:
+		doing = fmt.Sprintf("judged %d of %d keys", p.Judged, p.Keys)
+	case p.Keys > 0:
+		doing = fmt.Sprintf("judged all %d keys, writing the result", p.Keys)
+	case p.Size > 0:
+		doing += " of " + formatBytes(float64(p.Size))
+	}
+	return fmt.Sprintf("%s; %v of --check-time left", doing, left.Round(time.Second))
+}

@@ -1,0 +1,104 @@
+package terminal
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/golden"
+	"senkei/harness"
+	"senkei/harness/loop"
+	"senkei/history"
+)
+
+func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
+	var out bytes.Buffer
+	m := NewRunProgress(&out, time.Minute)
+	m.Show(harness.Snapshot{Phase: "driving", Elapsed: time.Second})
+	before := out.Len()
+	first := harness.Violation{Key: "k3", At: 12400 * time.Millisecond}
+	m.Show(harness.Snapshot{
+		Phase: "driving", Elapsed: 2 * time.Second, Violations: 1, Noticed: []harness.Violation{first},
+	})
+	require.Equal(t, "  violation on key k3 at 12.4 s\n", out.String()[before:])
+
+	var more []harness.Violation
+	for i := range 2 * noticesMax {
+		more = append(more, harness.Violation{Key: fmt.Sprint(i)})
+	}
+	m.Show(harness.Snapshot{Phase: "driving", Elapsed: 9 * time.Second, Violations: 1 + len(more), Noticed: more})
+	require.Equal(t, noticesMax, strings.Count(out.String(), "violation on key"))
+	golden.Equal(t, "said/"+t.Name(), out.String())
+}
+
+func TestProgressReportsEachWaitOnce(t *testing.T) {
+	var out bytes.Buffer
+	m := NewRunProgress(&out, time.Minute)
+	for range 3 {
+		m.Show(harness.Snapshot{Phase: "healing", Awaits: "kill n1 to be healed"})
+	}
+	m.Show(harness.Snapshot{Phase: "recovering", Awaits: "n1 to serve"})
+	golden.Equal(t, "said/"+t.Name(), out.String())
+}
+
+func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
+	m := &RunProgress{StatusLine: &StatusLine{Width: 60}, planned: time.Minute}
+	s := harness.Snapshot{
+		Phase: "driving", Elapsed: 45 * time.Second, Leader: "n2", Term: 12, Faults: []string{"kill n4"},
+		Counts: loop.Counts{OK: 30144, Failed: 33, Unknown: 1014},
+	}
+	require.Equal(t, "  15s left  driving  30,144 ok  leader n2  kill n4", m.text(s))
+	s.Leader, s.Term, s.Led = "", 0, true
+	require.Equal(t, "  15s left  driving  30,144 ok  no leader  kill n4", m.text(s))
+	s.Led = false
+	require.Equal(t, "  15s left  driving  30,144 ok  1,014 unknown  kill n4", m.text(s), "the store has none")
+	s.Leader, s.Term, m.Width = "n2", 12, 200
+	require.Equal(t, "  15s left  driving  30,144 ok  33 failed  1,014 unknown  0/s  leader n2  term 12  kill n4",
+		m.text(s))
+}
+
+func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
+	m := &RunProgress{StatusLine: &StatusLine{Width: 80}, planned: time.Minute}
+	s := harness.Snapshot{
+		Phase: "driving", Elapsed: 45 * time.Second, Led: true, Counts: loop.Counts{OK: 30144},
+		Down: []history.NodeID{"n1", "n2"}, Injecting: []string{"restart n1, n2"},
+	}
+	require.Equal(t, "  15s left  driving  no leader  n1, n2 silent  restart n1, n2 (under way)", m.text(s))
+}
+
+func TestEachFaultLeavesALine(t *testing.T) {
+	s := harness.Snapshot{Phase: "driving", Injected: []history.Span{
+		{Start: 2 * time.Second, Text: "kill n1"}, {Start: 2100 * time.Millisecond, Text: "pause n2\x1b[2J"},
+	}}
+	for _, width := range []int{0, 80} {
+		var out bytes.Buffer
+		m := &RunProgress{StatusLine: &StatusLine{out: &out, Width: width}, planned: time.Minute}
+		m.Show(s)
+		require.True(t, strings.HasPrefix(out.String(), "     2.0 s  kill n1\n     2.1 s  pause n2"), out.String())
+		require.NotContains(t, out.String(), "\x1b[2J")
+	}
+}
+
+func TestNotesAppearAboveTheProgressLine(t *testing.T) {
+	var out bytes.Buffer
+	w := &TemporaryLine{Out: &out, StatusLine: &StatusLine{out: &out, Width: 80}}
+	w.Redraw("read 1 B")
+	fmt.Fprintln(w, "note: something")
+	w.Redraw("read 2 B")
+	require.Equal(t, EraseSequence+"read 1 B"+EraseSequence+"note: something\n"+EraseSequence+"read 2 B", out.String())
+}
+
+func TestCheckProgressText(t *testing.T) {
+	for want, p := range map[string]harness.Progress{
+		"read 1.5 MB of 20 MB; 10s of --check-time left":                  {Size: 20e6, Read: 1.5e6},
+		"judged 3 of 7 keys; 10s of --check-time left":                    {Size: 20e6, Read: 20e6, Keys: 7, Judged: 3},
+		"judged all 7 keys, writing the result; 10s of --check-time left": {Keys: 7, Judged: 7},
+		"INVALID; looking for the details; 10s of --check-time left":      {Violated: true},
+	} {
+		require.Equal(t, want, CheckProgressText(p, 10*time.Second))
+	}
+}

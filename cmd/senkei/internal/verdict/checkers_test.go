@@ -1,0 +1,57 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/harness"
+	"senkei/harness/loop"
+)
+
+func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
+	finished := &harness.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
+	unfinished := &harness.SecondOpinion{
+		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Porcupine could not finish 2",
+		Keys:    38, Accepted: 36, Unfinished: []string{"k1", "k2"},
+	}
+
+	for _, c := range []struct {
+		summary string
+		opinion *harness.SecondOpinion
+		want    string
+	}{
+		{"the history is linearizable", finished, "linearizable; " + finished.Summary},
+		{"the history is linearizable", unfinished, "linearizable; Porcupine finished 36 of 38 keys"},
+		{"the history is linearizable, and the replicas agree", finished, "agree; Porcupine agrees on every key"},
+		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine finished 36 of 38 keys"},
+	} {
+		v := Result{Result: harness.Result{
+			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
+			Counts: loop.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
+			Faults: map[string]int{"kill": 7}, Report: "report.html",
+		}}.Text()
+		v.AddCode(RankLink, "Try more", "senkei hunt")
+
+		var out strings.Builder
+		v.Print(&out, false)
+		require.Contains(t, out.String(), c.want+"\n")
+		require.Contains(t, out.String(), "Faults: 7 kill")
+		require.Contains(t, v.String(), c.opinion.Summary, "--verbose has the whole sentence")
+	}
+}
+
+func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
+	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
+	v := Result{Result: harness.Result{
+		Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "the history is not linearizable"},
+		BrokenKeys: []string{"k1"}, Porcupine: &harness.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
+	}}.Text()
+
+	var out strings.Builder
+	v.Print(&out, false)
+	require.Contains(t, out.String(), summary[1:])
+}
