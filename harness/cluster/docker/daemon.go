@@ -16,6 +16,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/dockerapi"
 )
 
@@ -57,7 +58,7 @@ func probeLocal(ctx context.Context, cli *client.Client) *localDaemon {
 
 	// A development container may share the machine's processes, and a snap has a /usr and a /tmp of its own.
 	name, _ := os.Hostname()
-	if info.Name != name || isWithin(info.DockerRootDir, "/var/snap") {
+	if info.Name != name || checkout.IsWithin(info.DockerRootDir, "/var/snap") {
 		return nil
 	}
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/checkout"
 )
 
 // This file finds the files that a program needs besides the system folders. The user lists any others in Process.Pack.
@@ -46,7 +47,7 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 
 	for _, path := range namedPaths(p) {
 		// An argument alone does not open a file that is closed to the nodes' user, unless it belongs to the description.
-		if filepath.Dir(path) == p.Folder || showsFolder && isWithin(filepath.Clean(path), p.Folder) {
+		if filepath.Dir(path) == p.Folder || showsFolder && checkout.IsWithin(filepath.Clean(path), p.Folder) {
 			v.addPart(path)
 		}
 		if v.add(path, ifReadable) && isRegular(path) {
@@ -146,7 +147,7 @@ func (v *hostView) addProgram(ctx context.Context, p cluster.Process, path strin
 	for link := range linksTo(path) {
 		v.addInstallation(filepath.Dir(link))
 	}
-	if path != p.Binary && isWithin(resolved, systemFolders...) {
+	if path != p.Binary && checkout.IsWithin(resolved, systemFolders...) {
 		return
 	}
 
@@ -181,7 +182,7 @@ func (v *hostView) addScriptNeeds(ctx context.Context, p cluster.Process, path s
 // addPart shows a part of a program, through a copy if necessary. The system's files keep their protection.
 func (v *hostView) addPart(path string) {
 	how := orCopy
-	if resolved, _ := filepath.EvalSymlinks(path); isWithin(resolved, systemFolders...) {
+	if resolved, _ := filepath.EvalSymlinks(path); checkout.IsWithin(resolved, systemFolders...) {
 		how = ifReadable
 	}
 	v.add(path, how)

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/docker/docker/api/types/mount"
+
+	"senkei/internal/base/checkout"
 )
 
 // This file shows files of this machine to containers, read-only and under their usual paths. host_needs.go chooses the
@@ -102,7 +104,7 @@ func (v *hostView) add(path string, how access) bool {
 		return false
 	}
 	isPacked := how == orPack && !info.IsDir()
-	if !isPacked && (isWithin(path, containerFolders...) || isWithin(resolved, containerFolders...)) {
+	if !isPacked && (checkout.IsWithin(path, containerFolders...) || checkout.IsWithin(resolved, containerFolders...)) {
 		return false
 	}
 
@@ -113,7 +115,7 @@ func (v *hostView) add(path string, how access) bool {
 
 // isTooWide reports whether a folder holds more than one program can need.
 func (v *hostView) isTooWide(folder string) bool {
-	holds := func(path string) bool { return isWithin(path, folder) }
+	holds := func(path string) bool { return checkout.IsWithin(path, folder) }
 	return filepath.Dir(folder) == "/home" || slices.ContainsFunc(v.private, holds) || slices.ContainsFunc(sharedFolders, holds)
 }
 
@@ -138,13 +140,6 @@ func linksTo(path string) map[string]string {
 		}
 	}
 	return links
-}
-
-// isWithin reports whether path is one of the folders, or lies below one.
-func isWithin(path string, folders ...string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool {
-		return folder != "" && strings.HasPrefix(path+"/", strings.TrimSuffix(folder, "/")+"/")
-	})
 }
 
 // mounts returns the mounts that make up the view, and the files that the image must hold. Files that the nodes' user may

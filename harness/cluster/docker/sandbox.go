@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/child"
 )
 
@@ -69,7 +69,7 @@ func CheckRuns(p cluster.Process) error {
 
 // needsHostFiles reports whether p is known to read files of this machine that a packed image would lack.
 func needsHostFiles(p cluster.Process) bool {
-	isOwnFile := func(path string) bool { return isWithin(path, p.Folder) && isRegular(path) }
+	isOwnFile := func(path string) bool { return checkout.IsWithin(path, p.Folder) && isRegular(path) }
 	return child.IsScript(p.Binary) || len(p.Pack) == 0 && (runsScript(p) || slices.ContainsFunc(namedPaths(p), isOwnFile))
 }
 
@@ -77,7 +77,7 @@ func needsHostFiles(p cluster.Process) bool {
 func mountingDaemon(p cluster.Process) (localDaemon, error) {
 	for _, path := range []string{p.Binary, p.Folder} {
 		resolved, _ := filepath.EvalSymlinks(path)
-		if isWithin(path, containerFolders...) || isWithin(resolved, containerFolders...) {
+		if checkout.IsWithin(path, containerFolders...) || checkout.IsWithin(resolved, containerFolders...) {
 			return localDaemon{}, fmt.Errorf("a container's own folders hide %s", path)
 		}
 	}
@@ -98,7 +98,7 @@ type binary struct {
 // packsInstalledFiles reports whether b lists files that a [hostView] shows anyway. Its description was then written for a
 // packed image, where a server finds none of this machine's settings, such as /etc/mysql.
 func (b binary) packsInstalledFiles() bool {
-	return slices.ContainsFunc(b.Pack, func(path string) bool { return isWithin(path, "/usr", "/bin", "/sbin", "/lib") })
+	return slices.ContainsFunc(b.Pack, func(path string) bool { return checkout.IsWithin(path, "/usr", "/bin", "/sbin", "/lib") })
 }
 
 // newSandbox returns the sandbox for the binaries among the launches. It tries its mounts with the image agentRef.
@@ -115,7 +115,7 @@ func (c *Cluster) newSandbox(
 		for _, p := range l.Processes {
 			for _, path := range []string{p.Binary, p.Upgrade} {
 				if path != "" {
-					p.Binary = absolute(path)
+					p.Binary = checkout.Absolute(path)
 					binaries = append(binaries, binary{p, l.Files})
 				}
 			}
@@ -167,12 +167,6 @@ func (c *Cluster) tryMounts(ctx context.Context, mounts []mount.Mount, image str
 func isStatic(path string) bool {
 	loader, err := interpreter(path)
 	return loader == "" && err == nil
-}
-
-// absolute returns the absolute form of path, or path itself if the working directory is gone.
-func absolute(path string) string {
-	abs, _ := filepath.Abs(path)
-	return cmp.Or(abs, path)
 }
 
 // pack puts the files of the binaries into the images.
@@ -255,7 +249,7 @@ func homeFolders() map[int]string {
 
 // recipe returns the recipe for the image of p.
 func (s *sandbox) recipe(p cluster.Process) recipe {
-	p.Binary = absolute(p.Binary)
+	p.Binary = checkout.Absolute(p.Binary)
 	return recipe{
 		name: packedImage, files: s.files, links: s.links, uid: s.uid,
 		entry: imagePath(p.Binary), env: append([]string{"HOME=/tmp"}, s.env[sourceOf(p)]...),
@@ -271,7 +265,7 @@ func (s *sandbox) entrypoint(p cluster.Process) []string {
 	if s.mounts == nil || i < 0 || p.Folder == "" || isStatic(p.Binary) {
 		return nil
 	}
-	return []string{initPrograms[i], "--", absolute(p.Binary)}
+	return []string{initPrograms[i], "--", checkout.Absolute(p.Binary)}
 }
 
 // fileComplaint matches the ways in which programs say that they cannot open a file.

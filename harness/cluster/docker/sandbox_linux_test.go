@@ -15,6 +15,7 @@ import (
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/checkout"
 )
 
 // makeHome creates a home folder with the given files, in which "~" stands for that folder. A text that begins with "->"
@@ -97,10 +98,10 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 			}
 
 			for file := range files {
-				require.Equal(t, slices.Contains(test.sees, file), isWithin(filepath.Join(home, file), shown...), file)
+				require.Equal(t, slices.Contains(test.sees, file), checkout.IsWithin(filepath.Join(home, file), shown...), file)
 			}
-			require.False(t, isWithin("/run/docker.sock", shown...))
-			require.False(t, isWithin("/var/lib/docker", shown...))
+			require.False(t, checkout.IsWithin("/run/docker.sock", shown...))
+			require.False(t, checkout.IsWithin("/var/lib/docker", shown...))
 		})
 	}
 }
@@ -112,7 +113,7 @@ func TestAHomeInASystemFolderStaysHidden(t *testing.T) {
 
 	mounts, _, err := view.mounts(t.TempDir())
 	require.NoError(t, err)
-	mounts = slices.DeleteFunc(mounts, func(m mount.Mount) bool { return !isWithin(m.Target, opt) })
+	mounts = slices.DeleteFunc(mounts, func(m mount.Mount) bool { return !checkout.IsWithin(m.Target, opt) })
 	require.Len(t, mounts, 1)
 	require.Equal(t, opt+"/store", mounts[0].Target)
 }

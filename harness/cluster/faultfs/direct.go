@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/checkout"
 )
 
 // This file is the second way into a Disk, beside FUSE. The program uses the backing directory itself, and the caller
@@ -51,19 +52,14 @@ type Call struct {
 // siblings of the data directory, where a simulated host has its home and temporary directories.
 func (d *Disk) Holds(path string) bool {
 	if !d.direct {
-		return isWithin(path, d.Data())
+		return checkout.IsWithin(path, d.Data())
 	}
 	live := d.backingRoot()
-	return isWithin(path, live) && !isWithin(path[len(live):], "/"+probeDir)
+	return checkout.IsWithin(path, live) && !checkout.IsWithin(path[len(live):], "/"+probeDir)
 }
 
 // backingRoot returns the path of liveDir.
 func (d *Disk) backingRoot() string { return strings.TrimSuffix(d.backingData, "/"+dataDir) }
-
-func isWithin(path, dir string) bool {
-	rest, ok := strings.CutPrefix(path, dir)
-	return ok && (rest == "" || rest[0] == '/')
-}
 
 // Healthy reports whether the disk has no fault and no crash point, so that [Disk.Admit] lets every call through.
 func (d *Disk) Healthy() bool { return d.faults.empty() && !d.gate.isSet() }

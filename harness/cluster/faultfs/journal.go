@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/check/diskloss"
 )
 
@@ -45,7 +46,7 @@ func (p *journalPoint) advance(seq uint64, path string) {
 }
 
 // isProbe reports whether a backing path is one of Senkei's own files. Those must not affect the program's journal.
-func (d *Disk) isProbe(path string) bool { return isWithin(path, d.path(liveDir, probeDir)) }
+func (d *Disk) isProbe(path string) bool { return checkout.IsWithin(path, d.path(liveDir, probeDir)) }
 
 // commitJournal records that the sync f has made the change seq durable.
 func (d *Disk) commitJournal(f *fsync, seq uint64) {

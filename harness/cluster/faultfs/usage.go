@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"senkei/internal/base/checkout"
 )
 
 // This file tracks how much the program uses its disk, so that a run can tell whether its faults tested anything.
@@ -40,7 +42,7 @@ func (d *Disk) addUsage(path string, u usage) {
 	if d.usage.syncedOrMapped {
 		return
 	}
-	isProbe := isWithin(strings.TrimPrefix(path, d.backingRoot()), "/"+probeDir)
+	isProbe := checkout.IsWithin(strings.TrimPrefix(path, d.backingRoot()), "/"+probeDir)
 	if isProbe || pidOrLock.MatchString(filepath.Base(path)) {
 		return
 	}

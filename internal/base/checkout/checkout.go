@@ -48,9 +48,3 @@ func Ancestors(dir string) []string {
 	}
 	return all
 }
-
-// Contains reports whether path is the folder, or lies below it. It follows no links.
-func Contains(folder, path string) bool {
-	rest, err := filepath.Rel(folder, path)
-	return err == nil && filepath.IsLocal(rest)
-}

@@ -40,7 +40,7 @@ func (l *launcher) paths(ctx context.Context) (hostPaths, error) {
 	// A replay looks for the store's files in the whole checkout, and a run records the checkout's commit.
 	paths.read = append(paths.read, ".", checkout.Root(realPath(".")), l.source)
 	paths.read = append(paths.read, launch.InputFiles(l.System)...)
-	if description := declared.OriginOf(l.System.Unconfigured(harness.Virtual)).Source; isFile(description) {
+	if description := declared.OriginOf(l.System.Unconfigured(harness.Virtual)).Source; checkout.IsFile(description) {
 		paths.read = append(paths.read, description, filepath.Dir(description), checkout.Root(filepath.Dir(realPath(description))))
 	}
 
@@ -74,7 +74,7 @@ func (l *launcher) paths(ctx context.Context) (hostPaths, error) {
 
 		// "senkei why" and "senkei replay --seeds" add their findings to the run.
 		run := path
-		if isFile(path) {
+		if checkout.IsFile(path) {
 			run = filepath.Dir(path)
 		}
 		if _, err := harness.Dir(run).ReadTest(); err == nil {
@@ -94,9 +94,4 @@ func possiblePaths(words []string) []string {
 		}
 	}
 	return paths
-}
-
-func isFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && !info.IsDir()
 }

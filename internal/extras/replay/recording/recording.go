@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"senkei/harness"
+	"senkei/internal/base/checkout"
 	"senkei/internal/check/signature"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
@@ -122,7 +123,7 @@ func Open(what string, given runsetup.Options) (*Recording, error) {
 // Locate returns the directory and the test of the run that "what" names. Unlike [Open], it needs none of the store's files.
 func Locate(what string) (harness.Dir, harness.Test, error) {
 	dir := resolveLinks(what)
-	if isFile(what) {
+	if checkout.IsFile(what) {
 		dir = resolveLinks(filepath.Dir(what))
 	}
 	t, err := dir.ReadTest()
@@ -138,7 +139,7 @@ func isSimulation(runtime string) bool {
 
 // identify returns the run that "what" names, without its Setup.
 func identify(what string) (*Recording, error) {
-	if _, err := strconv.ParseUint(what, 10, 63); err == nil && !isFile(filepath.Join(what, "test.json")) {
+	if _, err := strconv.ParseUint(what, 10, 63); err == nil && !checkout.IsFile(filepath.Join(what, "test.json")) {
 		return &Recording{Kind: Planned, Plan: what}, nil
 	}
 	info, err := os.Stat(what)
@@ -154,12 +155,12 @@ func identify(what string) (*Recording, error) {
 	r := &Recording{Dir: resolveLinks(what)}
 	if !info.IsDir() {
 		r.Dir = resolveLinks(filepath.Dir(what))
-		if name := filepath.Base(what); !slices.Contains(runFiles, name) || !isFile(r.path("test.json")) {
+		if name := filepath.Base(what); !slices.Contains(runFiles, name) || !checkout.IsFile(r.path("test.json")) {
 			r.Plan = r.path(name)
 		}
 	}
 	for _, name := range []string{FailureFile, PlanFile} {
-		if r.Plan == "" && isFile(r.path(name)) {
+		if r.Plan == "" && checkout.IsFile(r.path(name)) {
 			r.Plan = r.path(name)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/internal/base/checkout"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 )
@@ -83,8 +84,8 @@ func TestARunFindsItsStoreInTheCurrentCheckout(t *testing.T) {
 		for name, test := range recordings {
 			r, err := Open(saveRun(t, in(c.run+"/store/run"), test), runsetup.Options{})
 			require.NoError(t, err, "%s %v", name, c)
-			require.Equal(t, in(c.want+"/test/system.yaml"), absolute(r.Setup.System), "%s %v", name, c)
-			require.Equal(t, in(c.want+"/bin/kv"), absolute(strings.TrimPrefix(r.Setup.Binaries[0], "kv=")), "%s %v", name, c)
+			require.Equal(t, in(c.want+"/test/system.yaml"), checkout.Absolute(r.Setup.System), "%s %v", name, c)
+			require.Equal(t, in(c.want+"/bin/kv"), checkout.Absolute(strings.TrimPrefix(r.Setup.Binaries[0], "kv=")), "%s %v", name, c)
 			require.Equal(t, c.warns, r.Warning != "", "%s %v", name, c)
 		}
 	}
@@ -113,8 +114,8 @@ func TestComposeFilesComeFromTheCurrentCheckout(t *testing.T) {
 	t.Chdir(in("new/bin"))
 	r, err := Open(saveRun(t, in("old/store/run"), test), runsetup.Options{})
 	require.NoError(t, err)
-	require.Equal(t, in("new/compose.yaml"), absolute(r.Setup.Compose[0]))
-	require.Equal(t, in("new/test/ci.yaml"), absolute(r.Setup.Compose[1]))
+	require.Equal(t, in("new/compose.yaml"), checkout.Absolute(r.Setup.Compose[0]))
+	require.Equal(t, in("new/test/ci.yaml"), checkout.Absolute(r.Setup.Compose[1]))
 }
 
 func TestAnInstalledProgramStaysWhereItIs(t *testing.T) {

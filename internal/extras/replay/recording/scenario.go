@@ -20,6 +20,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/schema"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/yamlread"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
@@ -75,7 +76,7 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 	t := s.Test
 	t.Defined = s.Faults.Definitions()
 	mapPaths(&t, func(path string) string {
-		relative, err := filepath.Rel(absolute(folder), absolute(path))
+		relative, err := filepath.Rel(checkout.Absolute(folder), checkout.Absolute(path))
 		if err != nil {
 			return path // it is on another volume
 		}
@@ -177,7 +178,7 @@ func readScenario(path string) (*Scenario, error) {
 		if filepath.IsAbs(file) {
 			return file
 		}
-		return filepath.Join(filepath.Dir(absolute(path)), filepath.FromSlash(file))
+		return filepath.Join(filepath.Dir(checkout.Absolute(path)), filepath.FromSlash(file))
 	})
 	return s, nil
 }
@@ -276,7 +277,7 @@ func openScenario(path string) (*Recording, error) {
 // KeptScenario returns the scenario that is kept for [Recording.Target], or nil. It applies to the store of r.Setup.
 func (r *Recording) KeptScenario() (*Scenario, error) {
 	s := r.Scenario
-	if s == nil && isFile(r.path(scenarioName)) {
+	if s == nil && checkout.IsFile(r.path(scenarioName)) {
 		var err error
 		if s, err = readScenario(r.path(scenarioName)); err != nil {
 			return nil, err

@@ -124,7 +124,7 @@ func programFiles(flag string, recorded []string, chosen *[]string) []storeFile 
 			continue
 		}
 		use := func(p string) { *chosen = append(*chosen, name+"="+p) }
-		files = append(files, storeFile{flag + " " + name + "=PATH", path, isFile, use})
+		files = append(files, storeFile{flag + " " + name + "=PATH", path, checkout.IsFile, use})
 	}
 	return files
 }
@@ -132,7 +132,7 @@ func programFiles(flag string, recorded []string, chosen *[]string) []storeFile 
 // describesStore reports whether path may be the run's description. Many stores call theirs system.yaml. A malformed
 // file counts, so that the user sees its error, and not a replay of another checkout.
 func (r *Recording) describesStore(path string) bool {
-	if !isFile(path) {
+	if !checkout.IsFile(path) {
 		return false
 	}
 	sys, err := systems.Find(path)
@@ -274,7 +274,7 @@ func (r *Recording) describeReference() string {
 func describeBuilds(home string, packages []declared.Package) (lines []string) {
 	var programs []string
 	for _, p := range packages {
-		source := absolute(p.Dir)
+		source := checkout.Absolute(p.Dir)
 		if p.Path != "." {
 			source = p.Path + " in " + source
 		} else if relative, err := filepath.Rel(home, source); err == nil && filepath.IsLocal(relative) {
@@ -292,25 +292,19 @@ func describeBuilds(home string, packages []declared.Package) (lines []string) {
 func (r *Recording) describe(sys systems.System) []string {
 	origin := "which Senkei knows"
 	if systems.IsDescriptionFile(r.Setup.System) {
-		origin = "described in " + absolute(r.Setup.System)
+		origin = "described in " + checkout.Absolute(r.Setup.System)
 	}
 	lines := []string{fmt.Sprintf("Store: %s, %s", sys.Name, origin)}
 	packages := sys.PackagesToBuild(r.Setup.Runtime)
 	if r.Setup.Runtime == harness.Virtual {
 		packages = sys.Description.Packages()
 	}
-	lines = append(lines, describeBuilds(absolute(filepath.Dir(r.Setup.System)), packages)...)
+	lines = append(lines, describeBuilds(checkout.Absolute(filepath.Dir(r.Setup.System)), packages)...)
 	for _, name := range slices.Sorted(maps.Keys(sys.Executables.Programs)) {
 		lines = append(lines, fmt.Sprintf("Starting %s from %s", name, sys.Executables.Programs[name]))
 	}
 	for _, file := range r.Setup.Compose {
-		lines = append(lines, "Starting the services of "+absolute(file))
+		lines = append(lines, "Starting the services of "+checkout.Absolute(file))
 	}
 	return lines
-}
-
-// absolute returns the absolute form of path, if it has one.
-func absolute(path string) string {
-	whole, _ := filepath.Abs(path)
-	return cmp.Or(whole, path)
 }
