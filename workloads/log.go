@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker/specs"
 	"senkei/history"
+	"senkei/internal/check/observed"
 )
 
 // Log returns a workload, modeled on Jepsen's Kafka test, in which clients append entries to logs
@@ -82,7 +83,7 @@ func (e *logEnds) Done(op history.Op) {
 	switch offset, err := strconv.ParseInt(string(op.Out.Value), 10, 64); {
 	case op.Outcome != history.OK:
 	case op.In.F == history.Poll:
-		end.told = max(end.told, pageEnd(op))
+		end.told = max(end.told, observed.PageEnd(op))
 	case err == nil:
 		end.told = max(end.told, offset+1)
 	default: // the store returns no offsets
@@ -109,20 +110,10 @@ func (e *logEnds) lengths(keys []string) map[string]int64 {
 // untilLength polls on, page by page, until a page is empty or reaches the log's given length.
 func untilLength(lengths map[string]int64, requests int) continuation {
 	return func(poll history.Op, pages int) (history.Input, bool) {
-		end := pageEnd(poll)
+		end := observed.PageEnd(poll)
 		next := history.Input{F: history.Poll, Key: poll.In.Key, Value: history.Int(end)}
 		return next, 0 < end && end < lengths[poll.In.Key] && pages < partsMax(requests)
 	}
-}
-
-// pageEnd returns the offset after the last entry that a poll returned, or 0 if it returned none.
-func pageEnd(poll history.Op) (end int64) {
-	offset, _ := strconv.ParseInt(string(poll.In.Value), 10, 64)
-	for range poll.Out.Value.Elements() {
-		offset++
-		end = offset
-	}
-	return end
 }
 
 // log generates the operations on one log.

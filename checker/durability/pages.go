@@ -1,10 +1,8 @@
 package durability
 
 import (
-	"slices"
-	"strconv"
-
 	"senkei/history"
+	"senkei/internal/check/observed"
 )
 
 // decisivePages replaces each pass through a log, which is a series of polls that continue each other, by the one poll
@@ -29,7 +27,7 @@ func decisivePages(reads, ops []history.Op) []history.Op {
 			continue
 		}
 
-		from, entries := pageOf(read)
+		from, entries := observed.Page(read)
 		switch {
 		case from == 0 || from != next:
 			decisive, isDecided = append(decisive, read), false
@@ -44,10 +42,4 @@ func decisivePages(reads, ops []history.Op) []history.Op {
 		}
 	}
 	return decisive
-}
-
-// pageOf returns the offset that a poll asked for, and the entries that it got.
-func pageOf(poll history.Op) (from int, entries []history.Value) {
-	from, _ = strconv.Atoi(string(poll.In.Value))
-	return from, slices.Collect(poll.Out.Value.Elements())
 }

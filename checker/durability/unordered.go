@@ -49,7 +49,7 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 		}
 	}
 	isOverwritten := l.isOverwritten(read.Out.Value, writers)
-	from, entries := pageOf(read)
+	from, entries := observed.Page(read)
 	return func(write history.Op) bool {
 		switch {
 		case found[write.In.Value]:

@@ -4,6 +4,7 @@ package observed
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"senkei/history"
@@ -59,4 +60,19 @@ func appendParts(all []history.Value, v history.Value) []history.Value {
 		}
 	}
 	return all
+}
+
+// Page returns the offset that a poll asked for, and the entries that it got.
+func Page(poll history.Op) (from int, entries []history.Value) {
+	from, _ = strconv.Atoi(string(poll.In.Value))
+	return from, slices.Collect(poll.Out.Value.Elements())
+}
+
+// PageEnd returns the offset after the last entry that a poll returned, or 0 if it returned none.
+func PageEnd(poll history.Op) int64 {
+	from, entries := Page(poll)
+	if len(entries) == 0 {
+		return 0
+	}
+	return int64(from + len(entries))
 }

@@ -2,10 +2,10 @@ package recovery
 
 import (
 	"slices"
-	"strconv"
 
 	"senkei/history"
 	"senkei/internal/check/changes"
+	"senkei/internal/check/observed"
 )
 
 // form is a class of requests that take the same path through a store. One form of a function can fail for good while
@@ -130,9 +130,8 @@ func queryOf(rangeRead history.Input) changes.Query {
 // nextPage returns the offset at which a log of the given length continues after a successful poll. It returns 0 if the
 // poll has reached the end.
 func nextPage(poll history.Op, length int64) int64 {
-	from, _ := strconv.ParseInt(string(poll.In.Value), 10, 64)
-	next := from + int64(len(slices.Collect(poll.Out.Value.Elements())))
-	if next == from || next >= length {
+	next := observed.PageEnd(poll)
+	if next >= length {
 		return 0
 	}
 	return next
