@@ -223,8 +223,11 @@ func (d *Description) MajorityServes() bool { return d.Promise.Available.text ==
 //   - A rule says not-leader, which sends the request on to other nodes.
 //   - The user supplies an external program to send the requests. That program may contact any node.
 func (d *Description) AsksOwnNode() bool {
-	return d.Program == nil && d.Clients.Of.text != "leader" && !d.hasNotLeaderRule()
+	return d.Program == nil && !d.asksLeader() && !d.hasNotLeaderRule()
 }
+
+// asksLeader reports whether the clients send every request to the leader.
+func (d *Description) asksLeader() bool { return d.Clients.Of.text == "leader" }
 
 // Sentence returns the system's name, guarantee and note as one sentence for reports.
 func (d *Description) Sentence() string {

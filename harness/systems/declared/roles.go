@@ -82,7 +82,7 @@ func (d *Description) resolveRoles() error {
 			return role.errorf("unknown role %q; choose one of %s", role, names)
 		}
 	}
-	if d.Leader != nil && d.Clients.Of.text == "leader" && d.Leader.Role.text != d.Clients.Role.text {
+	if d.Leader != nil && d.asksLeader() && d.Leader.Role.text != d.Clients.Role.text {
 		return d.Clients.Of.errorf("clients ask the role %s, but the leader is of the role %s: write own, or "+
 			"give both the same role", d.Clients.Role, d.Leader.Role)
 	}

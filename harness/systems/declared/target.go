@@ -54,7 +54,7 @@ func (r *route) invoke(ctx context.Context, f history.Func, ask askFunc) (histor
 
 // target returns the node to ask for f: the client's own node, or the leader.
 func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error) {
-	if r.s.d.Clients.Of.text != "leader" {
+	if !r.s.d.asksLeader() {
 		return r.at, nil
 	}
 	mayMove := r.leader.ID == "" || f != history.Release // a lock may belong to the connection that took it

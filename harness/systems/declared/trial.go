@@ -148,7 +148,7 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 // checkHealthyCluster makes the checks that need no fault, and reports whether faults are worth trying.
 func (t *Trial) checkHealthyCluster(ctx context.Context, roles cluster.Roles) bool {
 	t.checkLeader(ctx, roles.LeaderNodes())
-	if t.reported["leader"] && t.d.Clients.Of.text == "leader" {
+	if t.reported["leader"] && t.d.asksLeader() {
 		t.quoteLogs(ctx)
 		return false
 	}

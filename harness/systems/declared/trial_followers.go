@@ -98,7 +98,7 @@ var wordsWithoutDigits = regexp.MustCompile(`^([^\s\d]+ ){0,8}`)
 // checkFollowers looks for a node that refuses what t.at accepts. If t.at happens to lead, the trial would otherwise
 // never see the answer that most clients of a run get.
 func (t *Trial) checkFollowers(ctx context.Context) {
-	if !t.hasServed || t.reported["followers"] || t.d.Clients.Of.text == "leader" {
+	if !t.hasServed || t.reported["followers"] || t.d.asksLeader() {
 		return
 	}
 

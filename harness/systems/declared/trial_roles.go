@@ -60,7 +60,7 @@ func (t *Trial) checkSupportingNode(ctx context.Context, c cluster.Cluster, id h
 func (t *Trial) chooseNode(ctx context.Context, roles cluster.Roles) cluster.Node {
 	s := t.inner()
 	at := s.node(roles.ClientNodes()[0])
-	if t.d.Clients.Of.text != "leader" || !t.d.Leader.isClaimsOnly() {
+	if !t.d.asksLeader() || !t.d.Leader.isClaimsOnly() {
 		return at
 	}
 	once, cancel := context.WithTimeout(ctx, healthyTimeout)

@@ -133,7 +133,7 @@ func (t *Trial) awaitService(ctx context.Context) {
 	t.awaitFirstAnswer(ctx, goal, func() bool {
 		err = t.tryChange(ctx, t.at)
 		answer, isUnavailable = t.quoteFinalExchange(), t.looksUnavailable(err)
-		if asked := t.finalExchange().Node; err == nil && asked != "" && t.d.Clients.Of.text != "leader" {
+		if asked := t.finalExchange().Node; err == nil && asked != "" && !t.d.asksLeader() {
 			t.at = t.inner().node(asked) // a not-leader rule may have led to another node, whose faults matter more
 		}
 		if err == nil || t.reportStartError(err) {
@@ -203,7 +203,7 @@ func (t *Trial) otherNodes() []history.NodeID {
 // findOtherServer returns another node that accepts a change, if t.at has refused the latest operation with err.
 // Otherwise, or if there is none, it returns "".
 func (t *Trial) findOtherServer(ctx context.Context, err error) history.NodeID {
-	if !t.isRefusal(err) || t.d.Clients.Of.text == "leader" {
+	if !t.isRefusal(err) || t.d.asksLeader() {
 		return ""
 	}
 	return t.findServer(ctx, healthyTimeout)

@@ -135,7 +135,7 @@ func (d *Description) checkYesOrNo(q *Question) error {
 func (d *Description) checkLeader() error {
 	l := d.Leader
 	if l == nil {
-		if d.Clients.Of.text == "leader" {
+		if d.asksLeader() {
 			return d.Clients.Of.errorf("clients cannot ask the leader unless it can be identified: write own, or " +
 				"add a line such as leader: {http: GET /status, leader: PATH}. If followers only refuse, write own, " +
 				"and let the rule for their answer say not-leader")
