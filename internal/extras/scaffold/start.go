@@ -11,7 +11,7 @@ import (
 	"senkei/internal/extras/scaffold/gosource"
 )
 
-// This file drafts the ports, the arguments and the environment with which a Go server starts. It names only settings
+// This file drafts the arguments and the environment with which a Go server starts. It names only settings
 // that the server's source has.
 
 // A startDraft is the part of a description that starts a node. Its texts are lines of YAML, or of comments.
@@ -134,48 +134,6 @@ func (p *startPlan) find(m meaning) *knownSetting {
 
 // joins reports whether the cluster forms by nodes that join the first one.
 func (p *startPlan) joins() bool { return p.find(joinAddress) != nil && p.find(memberList) == nil }
-
-// assignPorts gives a port to each audience that the server listens for.
-func (p *startPlan) assignPorts(usesHTTP bool) {
-	p.ports, p.portOf, p.peersPort = []string{"client"}, map[audience]string{}, "client"
-	assign := func(port string, preferred ...audience) bool {
-		for _, a := range preferred {
-			isWanted := func(k knownSetting) bool { return k.meaning == listenAddress && k.audience == a }
-			if p.portOf[a] == "" && slices.ContainsFunc(p.known, isWanted) {
-				p.portOf[a] = port
-				return true
-			}
-		}
-		return false
-	}
-
-	// With both ports in the list of nodes, a server needs no setting for the clients' one.
-	listsTwoPorts := p.members.twoPorts.fields != nil
-	hasPeerPort := listsTwoPorts && assign("peer", forPeers)
-
-	var hasClientPort bool
-	if usesHTTP {
-		hasClientPort = assign("client", forHTTP, forClients, forAnyone, forRPC, forPeers)
-	} else {
-		hasClientPort = assign("client", forClients, forRPC, forAnyone, forPeers, forHTTP)
-	}
-
-	// A server that opens more ports than it has settings for finds the other one in the list of nodes, by its ID.
-	listsOwnNode := len(p.fixed) > 0 || (p.find(memberList) != nil && !p.members.omitsOwnNode)
-	findsOwnEntry := p.find(nodeID) != nil && listsOwnNode
-	hasPeerPort = hasPeerPort || assign("peer", forPeers, forAnyone, forRPC)
-	if hasPeerPort || listsTwoPorts || (hasClientPort && findsOwnEntry && p.program.Listeners > len(p.portOf)) {
-		p.ports, p.peersPort = append(p.ports, "peer"), "peer"
-	}
-
-	// The defaults of the remaining ports would collide among the nodes of one machine.
-	for _, k := range p.known {
-		if k.meaning == listenAddress && k.Default != "" && k.Default != "0" && p.portOf[k.audience] == "" {
-			port := strings.Replace(string(k.audience), "client", "api", 1)
-			p.portOf[k.audience], p.ports = port, append(p.ports, port)
-		}
-	}
-}
 
 // valueOf returns the value of a setting. Its template is empty if the setting keeps its default.
 func (p *startPlan) valueOf(k knownSetting) settingValue {
