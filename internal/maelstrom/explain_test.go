@@ -41,7 +41,7 @@ func TestAStalledNodeIsNamedWithItsLog(t *testing.T) {
 	r := newTrial(t, workload.Broadcast, "stall", "n0")
 	r.test.Clients = 3 // their final reads time out side by side
 
-	// The node stalls at its tenth request, which a busy machine may not send within a second.
+	// The node stalls after its first broadcast. The next requests time out after 5 s, so a shorter run would save nothing.
 	r.test.Time = harness.Duration(4 * time.Second)
 	require.NoError(t, r.run())
 	result, err := Judge(t.Context(), r.dir, harness.JudgeOptions{})

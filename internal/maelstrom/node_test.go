@@ -44,6 +44,7 @@ func (n *testNode) sendToAll(body fields) {
 
 func (n *testNode) run() {
 	fmt.Fprintln(os.Stderr, "the node is up")
+	hasBroadcast := false
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		var m struct {
 			Src  string
@@ -55,10 +56,11 @@ func (n *testNode) run() {
 		if isClient(m.Src) {
 			n.served++
 		}
-		if n.habit == "stall" && n.served == 10 {
+		if n.habit == "stall" && hasBroadcast {
 			fmt.Fprintln(os.Stderr, "the main loop died")
 			time.Sleep(time.Hour)
 		}
+		hasBroadcast = hasBroadcast || m.Body["type"] == "broadcast"
 		if n.habit == "ping" {
 			n.ping(m.Src)
 		}

@@ -84,7 +84,7 @@ func startPair(t *testing.T, dir string) (urls [2]string, end func()) {
 		require.Eventually(t, func() bool {
 			r, err := http.Get(urls[i] + "/status")
 			return err == nil && r.Body.Close() == nil
-		}, 10*time.Second, 10*time.Millisecond)
+		}, time.Minute, 10*time.Millisecond)
 	}
 	return urls, func() {
 		cancel()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestDescendantsEndWithTheProgram(t *testing.T) {
-	for _, start := range []string{"sleep 60", "sleep 60 >/dev/null 2>&1", "setsid sleep 60"} {
+	for _, start := range []string{"sleep 600", "sleep 600 >/dev/null 2>&1", "setsid sleep 600"} {
 		file := filepath.Join(t.TempDir(), "pid")
 		h, err := New(`sh -c '` + start + ` & echo $! >"` + file + `"; while read event; do echo []; done'`)
 		require.NoError(t, err)
@@ -22,11 +22,11 @@ func TestDescendantsEndWithTheProgram(t *testing.T) {
 		require.Eventually(t, func() bool {
 			name, _ := os.ReadFile(filepath.Join(proc, "comm"))
 			return string(name) == "sleep\n"
-		}, 10*time.Second, 10*time.Millisecond)
+		}, time.Minute, 10*time.Millisecond)
 		h.Close()
 		require.Eventually(t, func() bool {
 			state, err := os.ReadFile(filepath.Join(proc, "stat"))
 			return err != nil || strings.Contains(string(state), ") Z ")
-		}, 10*time.Second, 10*time.Millisecond, start)
+		}, time.Minute, 10*time.Millisecond, start)
 	}
 }

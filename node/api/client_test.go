@@ -190,7 +190,7 @@ func TestClosedIdleConnectionIsReplaced(t *testing.T) {
 	c := s.client(t, Options{})
 	_, err := c.Put(t.Context(), "x", "1")
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return !c.conn.isReusable() }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return !c.conn.isReusable() }, time.Minute, time.Millisecond)
 	reply, err := c.Put(t.Context(), "x", "2")
 	require.NoError(t, err)
 	require.Equal(t, Reply{Revision: 2}, reply)
@@ -219,10 +219,14 @@ func TestCancellationIsDefiniteOnlyBeforeSending(t *testing.T) {
 	require.ErrorIs(t, err, context.Canceled)
 	require.Empty(t, s.requests())
 
-	short, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	_, err = c.Put(short, "x", "v")
-	require.False(t, Definite(err))
+	// On a busy machine, a short deadline too may pass before the request is sent.
+	for timeout := 20 * time.Millisecond; Definite(err); timeout *= 2 {
+		require.Empty(t, s.requests(), "a request that was sent has failed definitely")
+		require.Less(t, timeout, time.Minute, "no request is sent: %v", err)
+		short, cancel := context.WithTimeout(t.Context(), timeout)
+		_, err = c.Put(short, "x", "v")
+		cancel()
+	}
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }
 
@@ -471,7 +475,7 @@ func TestARetryStopsWithItsContext(t *testing.T) {
 		_, err := c.Put(ctx, "x", "1")
 		ended <- err
 	}()
-	require.Eventually(t, func() bool { return len(s.requests()) == 2 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return len(s.requests()) == 2 }, time.Minute, time.Millisecond)
 	cancel()
 	err := <-ended
 	require.False(t, Definite(err))

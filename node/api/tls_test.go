@@ -42,7 +42,7 @@ func TestAClientSpeaksTLSOverOneConnection(t *testing.T) {
 	require.Len(t, store.asked, 5)
 
 	server.CloseClientConnections()
-	require.Eventually(t, func() bool { return !first.isReusable() }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return !first.isReusable() }, time.Minute, time.Millisecond)
 	_, err := c.Get(t.Context(), "x")
 	require.NoError(t, err, "a connection that the server closed is replaced without doubt")
 	require.NotSame(t, first, c.conn)

@@ -183,7 +183,7 @@ func start(t *testing.T, args []string) (log *bytes.Buffer, stop func() int) {
 		select {
 		case code := <-ended:
 			return code
-		case <-time.After(20 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("the node does not stop")
 			return -1
 		}

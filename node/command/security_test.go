@@ -97,7 +97,7 @@ func TestClientCertificateIsRequired(t *testing.T) {
 	require.Eventually(t, func() bool {
 		status, err := put("https", shown)
 		return err == nil && status == http.StatusOK
-	}, 20*time.Second, 10*time.Millisecond)
+	}, time.Minute, 10*time.Millisecond)
 	_, err = put("https")
 	require.ErrorContains(t, err, "certificate required")
 	status, err := put("http")

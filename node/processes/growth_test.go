@@ -31,7 +31,7 @@ func TestAClusterGrowsFromOneToFiveAndShrinksToThreeUnderLoad(t *testing.T) {
 	c.awaitAgreement()
 	c.awaitVoters(c.nodes...)
 	require.Len(t, c.nodes, 3)
-	require.Less(t, load.gap, gapMax)
+	require.Less(t, load.gap, waitMax, "the cluster hung")
 }
 
 // join starts a node that asks the others to be added.

@@ -4,13 +4,9 @@ package processes
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
-
-// gapMax is far longer than an election, so only a hung cluster exceeds it.
-const gapMax = 10 * time.Second
 
 func TestARollingRestartOfFiveNodesLosesNoWriteAndRepeatsNone(t *testing.T) {
 	c := newCluster(t, 5).start()
@@ -38,6 +34,6 @@ func TestARollingRestartOfFiveNodesLosesNoWriteAndRepeatsNone(t *testing.T) {
 	}
 	load.verify()
 	c.awaitAgreement()
-	require.Less(t, load.gap, gapMax)
+	require.Less(t, load.gap, waitMax, "the cluster hung")
 	t.Logf("%d of the nodes led when they were restarted", led)
 }

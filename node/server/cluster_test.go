@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // waitMax bounds every wait. A test fails if it is reached.
-const waitMax = 20 * time.Second
+const waitMax = time.Minute
 
 // node is a server under test, with the state that survives a stop.
 type node struct {

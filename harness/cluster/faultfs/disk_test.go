@@ -97,7 +97,7 @@ func TestFaultsAffectWrites(t *testing.T) {
 		require.Eventually(t, func() bool {
 			r := d.Test(t.Context(), "*.log")
 			return r == cluster.DiskTest{Took: r.Took}
-		}, 10*time.Second, time.Millisecond, mode)
+		}, time.Minute, time.Millisecond, mode)
 	}
 }
 

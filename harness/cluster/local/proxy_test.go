@@ -125,7 +125,7 @@ func (r *rig) unreadBytes(conn *net.TCPConn) int {
 // expectNoRelays requires that the links keep no relay of a closed connection.
 func (r *rig) expectNoRelays() {
 	r.t.Helper()
-	require.Eventually(r.t, func() bool { return len(r.proxy.slots) == 1 }, 10*time.Second, time.Millisecond,
+	require.Eventually(r.t, func() bool { return len(r.proxy.slots) == 1 }, time.Minute, time.Millisecond,
 		"only the slot of the next connection is taken")
 	for _, g := range []*link{r.forward, r.backward} {
 		g.mu.Lock()

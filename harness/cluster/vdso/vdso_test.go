@@ -79,8 +79,21 @@ func (p program) ask() (first, second int64) {
 	return first, second
 }
 
-// tolerance is the allowed error of an answer. It is wide, because the machine may be busy.
-const tolerance = 3 * time.Second
+// requireAhead requires that a clock is ahead of the true time by skew. Its reading must lie between the true times before
+// and after the call of read, however long that takes.
+func requireAhead(t *testing.T, skew time.Duration, read func() time.Time) {
+	t.Helper()
+	const resolution = 2 * time.Second // Bash prints whole seconds, of a clock that may lag by a tick
+	before := time.Now()
+	shown := read()
+	require.WithinRange(t, shown.Add(-skew), before.Add(-resolution), time.Now().Add(resolution))
+}
+
+// wallTime returns the time of a program that runs printTimeOnRequest.
+func (p program) wallTime() time.Time {
+	wall, _ := p.ask()
+	return time.Unix(0, wall)
+}
 
 func TestSetSkewsOnlyTheTarget(t *testing.T) {
 	self, err := os.Executable()
@@ -92,16 +105,12 @@ func TestSetSkewsOnlyTheTarget(t *testing.T) {
 	}
 	for range 3 { // each time, threads read the clock while the code is patched
 		p, other := run(), run()
-		ahead := func(p program) time.Duration {
-			wall, _ := p.ask()
-			return time.Until(time.Unix(0, wall))
-		}
 		c := vdso.Clock{}
 		for _, jump := range []time.Duration{time.Hour, -3 * time.Hour, 2 * time.Hour} {
 			c = c.Jump(jump)
 			require.NoError(t, vdso.Set(p.pid, c))
-			require.InDelta(t, c.Read(vdso.TrueTime()).Ahead, ahead(p), float64(tolerance))
-			require.InDelta(t, 0, ahead(other), float64(tolerance))
+			requireAhead(t, c.Read(vdso.TrueTime()).Ahead, p.wallTime)
+			requireAhead(t, 0, other.wallTime)
 			back, err := vdso.Get(p.pid)
 			require.NoError(t, err)
 			require.Equal(t, c, back)
@@ -119,6 +128,7 @@ func TestAClockThatDriftsMeasuresWrongDurations(t *testing.T) {
 	cmd.Env = append(os.Environ(), envPrintTime+"=1")
 	p := start(t, "", cmd)
 	for _, percent := range []int{500, 20} {
+		asked := vdso.TrueTime()
 		_, before := p.ask()
 		began := vdso.TrueTime()
 		require.NoError(t, vdso.Set(p.pid, vdso.Clock{}.Speed(began, percent)))
@@ -130,7 +140,7 @@ func TestAClockThatDriftsMeasuresWrongDurations(t *testing.T) {
 		high := vdso.TrueTime().Steady - began.Steady
 		passed := time.Duration(after - before)
 		require.Greater(t, passed, low*time.Duration(percent)/100-50*time.Millisecond)
-		require.Less(t, passed, high*time.Duration(percent)/100+50*time.Millisecond+(high-low)*5)
+		require.Less(t, passed, high*time.Duration(percent)/100+50*time.Millisecond+(began.Steady-asked.Steady))
 		require.NoError(t, vdso.Set(p.pid, vdso.Clock{}))
 	}
 }
@@ -139,8 +149,12 @@ func TestSetSkewsCPrograms(t *testing.T) {
 	// Bash gets whole seconds from time, and fractional ones from gettimeofday.
 	p := start(t, `printf '%(%s)T %s\n' -1 "${EPOCHREALTIME%.*}"`, exec.Command("bash"))
 	require.NoError(t, vdso.Set(p.pid, vdso.Clock{}.Jump(time.Hour)))
-	seconds, precise := p.ask()
-	for _, shown := range []int64{seconds, precise} {
-		require.InDelta(t, time.Hour, time.Until(time.Unix(shown, 0)), float64(tolerance))
-	}
+	requireAhead(t, time.Hour, func() time.Time {
+		seconds, _ := p.ask()
+		return time.Unix(seconds, 0)
+	})
+	requireAhead(t, time.Hour, func() time.Time {
+		_, precise := p.ask()
+		return time.Unix(precise, 0)
+	})
 }

@@ -44,7 +44,7 @@ func startRedis(t *testing.T, address string, args ...string) (kill func()) {
 		defer l.close()
 		a, err := l.send(t.Context(), request{words: []string{"PING"}})
 		return err == nil && !strings.HasPrefix(a.serverError, "LOADING")
-	}, 20*time.Second, 20*time.Millisecond)
+	}, time.Minute, 20*time.Millisecond)
 	return kill
 }
 

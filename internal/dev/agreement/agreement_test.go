@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -88,7 +89,8 @@ func TestEveryCommandAgreesOnEveryFailure(t *testing.T) {
 	}
 }
 
-func playCell(t *testing.T, senkei string, c command, f failure) {
+// runCell runs a command on a new project, and returns the ended process and its output.
+func runCell(t *testing.T, senkei string, c command, f failure) (*exec.Cmd, []byte) {
 	cmd := exec.Command(senkei, append(strings.Fields(c.args), "--junit=junit.xml")...)
 	if c.name == "storetest" {
 		self, err := os.Executable()
@@ -101,6 +103,27 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 	cmd.Env = append(cmd.Environ(), "SENKEI_SOURCE="+source)
 	cmd.Env = append(cmd.Env, "TMPDIR="+mountDisk(t, c, f), "GOTMPDIR="+t.TempDir())
 	out, _ := cmd.CombinedOutput()
+	return cmd, out
+}
+
+// lackOfTime matches the output of a hunt whose budget was too small for this machine.
+var lackOfTime = regexp.MustCompile(`overstayed\s+the\s+budget|needs\s+about\s+--budget`)
+
+func playCell(t *testing.T, senkei string, c command, f failure) {
+	cmd, out := runCell(t, senkei, c, f)
+
+	// A hunt that finds nothing uses its whole budget, so the budgets are small. If one is too small for a busy machine,
+	// the hunt must say so and stay undecided. It then gets more time, as it would from a user.
+	for _, budget := range []string{"4m", "12m"} {
+		isExpected := f.code == unknown && regexp.MustCompile(f.cause).Match(out)
+		if cmd.ProcessState.ExitCode() != unknown || isExpected || !lackOfTime.Match(out) {
+			break
+		}
+		t.Logf("again with a budget of %s, after:\n%s", budget, out)
+		c.args += " --time=" + budget
+		cmd, out = runCell(t, senkei, c, f)
+	}
+
 	code := cmd.ProcessState.ExitCode()
 	if c.name == "storetest" {
 		require.Equal(t, f.code == valid, code == 0, "%s", out)

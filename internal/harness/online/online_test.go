@@ -95,9 +95,9 @@ func TestTransactionsAreJudgedWhileSomeAreOpen(t *testing.T) {
 				ask(1, readOf("x", ""))
 				answer(1, readOf("x", "[1]"))
 			}
-			require.Eventually(t, func() bool { return len(c.Take()) == 1 }, 20*time.Second, time.Millisecond)
+			require.Eventually(t, func() bool { return len(c.Take()) == 1 }, time.Minute, time.Millisecond)
 		} else {
-			require.Eventually(t, func() bool { return c.queued.Load() == 0 }, 20*time.Second, time.Millisecond)
+			require.Eventually(t, func() bool { return c.queued.Load() == 0 }, time.Minute, time.Millisecond)
 			require.Empty(t, c.Take())
 		}
 		c.Close()

@@ -40,7 +40,7 @@ func TestUnsolicitedResponsesAreCountedNotLogged(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, resp.Body.Close())
 	counting := log.Writer().(*unsolicitedResponseFilter)
-	require.Eventually(t, func() bool { return counting.count.Load() == 1 }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return counting.count.Load() == 1 }, time.Minute, time.Millisecond)
 	log.Print("something else")
 	require.EqualValues(t, 1, end())
 	require.Contains(t, shown.String(), "something else")

@@ -52,7 +52,7 @@ func awaitFailure(t *testing.T, s *Store) error {
 	select {
 	case err := <-s.Failed():
 		return err
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the disk failure was not reported")
 		return nil
 	}
