@@ -29,10 +29,11 @@ var (
 	venvHome = regexp.MustCompile(`(?m)^home *= *(.+)$`)
 )
 
-// addProcess shows the files that p needs. The map files is [cluster.Launch.Files].
-func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[string]string) error {
+// addProcess shows the files that p needs. The map files is [cluster.Launch.Files]. It returns the set of files
+// that p.Pack names.
+func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[string]string) (map[string]bool, error) {
 	if _, err := os.Stat(p.Binary); err != nil {
-		return err
+		return nil, err
 	}
 	v.add(p.Binary, orPack)
 	v.addProgram(ctx, p, p.Binary)
@@ -60,7 +61,7 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 
 	packed, err := packedFiles(p)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, path := range p.Pack {
 		v.add(path, orPack) // a folder is cheaper to mount than to pack
@@ -71,7 +72,7 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 			v.addProgram(ctx, p, path)
 		}
 	}
-	return nil
+	return packed, nil
 }
 
 // namedPaths returns the absolute paths in the arguments and variables of p, as in PATH, --flag=PATH and PATH:PATH.

@@ -206,11 +206,11 @@ func (s *sandbox) mount(ctx context.Context, binaries []binary, daemon localDaem
 		if err := CheckRuns(b.Process); err != nil {
 			return unavailableImagef("%w; %s", err, notLinuxAdvice)
 		}
-		if err := view.addProcess(ctx, b.Process, b.files); err != nil {
+		packed, err := view.addProcess(ctx, b.Process, b.files)
+		if err != nil {
 			return err
 		}
 
-		packed, _ := packedFiles(b.Process) // addProcess has reported any error
 		libraries := libraryPath(packed, filepath.SplitList(os.Getenv("LD_LIBRARY_PATH"))...)
 		s.env[sourceOf(b.Process)] = append(libraries, "PATH="+os.Getenv("PATH")+":"+systemPath)
 	}

@@ -89,7 +89,8 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			view := newHostView(os.Geteuid(), []string{home})
-			require.NoError(t, view.addProcess(t.Context(), test.process, nil))
+			_, err := view.addProcess(t.Context(), test.process, nil)
+			require.NoError(t, err)
 			mounts, shown, err := view.mounts(t.TempDir())
 			require.NoError(t, err)
 			for _, m := range mounts {
