@@ -44,8 +44,16 @@ func (l *launcher) paths(ctx context.Context) (hostPaths, error) {
 		paths.read = append(paths.read, description, filepath.Dir(description), checkout.Root(filepath.Dir(realPath(description))))
 	}
 
-	announcement := time.AfterFunc(downloadSilence, func() { l.Progress("Downloading the modules that the simulation needs.") })
-	defer announcement.Stop()
+	announced := make(chan struct{})
+	announcement := time.AfterFunc(downloadSilence, func() {
+		defer close(announced)
+		l.Progress("Downloading the modules that the simulation needs.")
+	})
+	defer func() {
+		if !announcement.Stop() {
+			<-announced // the caller prints next
+		}
+	}()
 
 	var listed []string
 	for _, p := range l.packages() {
