@@ -35,7 +35,7 @@ func readDocs(t *testing.T) map[string]string {
 	}
 	for _, path := range []string{
 		"README.md", "checker/linearizable/README.md", "harness/README.md", "harness/cluster/sim/README.md",
-		"node/README.md", "node/bugs/catalogue.md",
+		"CONTRIBUTING.md", "node/README.md", "node/bugs/catalogue.md",
 	} {
 		read(path)
 	}

@@ -17,12 +17,24 @@ import (
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/tally"
+	"senkei/internal/harness/traits"
+	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
 
 // This file prints the output of "senkei run". Most of its verdict comes from package verdict.
+
+// announceBuild tells the user of a build that may take long.
+func announceBuild(out io.Writer, plan *runcommand.Prepared) {
+	switch runtime := traits.Of(plan.Runtime.Name); {
+	case runtime.SimulatesPrograms():
+		cli.PrintBuilding(out, plan.System)
+	case plan.Test.Bug != "" && !runtime.InProcess:
+		terminal.PrintLine(out, "Building the node with its bug. The first build can take a minute or two.")
+	}
+}
 
 func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, verbose bool) {
 	fmt.Fprintln(out, "Senkei:", describeTest(t, why))
@@ -37,7 +49,7 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 	}
 	fmt.Fprintf(out, "Recording to %s\n", dir)
 	free := output.FreeSpace(string(dir))
-	isLive := t.Runtime != harness.Simulated && t.Runtime != harness.Virtual
+	isLive := !traits.Of(t.Runtime).VirtualClock
 	if isLive && (verbose || terminal.EstimateDiskUse(t) > float64(free)) {
 		fmt.Fprintln(out, terminal.DescribeDiskUse(t, free))
 	}
@@ -68,8 +80,21 @@ func describeNodes(t harness.Test) string {
 
 // runPrinter is the experiment.Observer that prints a run's progress.
 type runPrinter struct {
-	out   io.Writer
-	meter *terminal.RunProgress
+	out     io.Writer
+	meter   *terminal.RunProgress
+	plan    *runcommand.Prepared
+	verbose bool
+}
+
+func newRunPrinter(cmd *cobra.Command, plan *runcommand.Prepared) experiment.Observer {
+	out := cli.TextOutput(cmd)
+	meter := terminal.NewRunProgress(out, time.Duration(plan.Test.Time))
+	return plan.WithWarnings(runPrinter{out: out, meter: meter, plan: plan, verbose: cli.IsVerbose(cmd)}, out)
+}
+
+func (p runPrinter) Recording(dir harness.Dir) {
+	printRunHeader(p.out, p.plan.Test, p.plan.RuntimeReason, dir, p.verbose)
+	cli.PrintServices(p.out, p.plan.System)
 }
 
 func (p runPrinter) KeyPrefix(prefix string) {

@@ -215,6 +215,7 @@ func TestAFailingNodeIsComparedWithRealProcesses(t *testing.T) {
 	require.Contains(t, s.run(255, append(sweep, "--set=defect=simulated-hang")...), "Real processes do start")
 
 	require.Contains(t, s.run(255, "sim", "testdata/gostore/fixed_port.yaml", "--seeds=1-2"), "port 6399 of this machine")
+	require.Contains(t, s.run(255, "run", "testdata/gostore/fixed_port.yaml", "--runtime=sim"), "port 6399 of this machine")
 
 	lateCut := writeTempFile(t, "- {at: 7s, for: 500ms, fault: power, targets: all}")
 	out = s.run(1, "run", goStore, "--runtime=sim", "--seed=1", "--time=9s", "--rate=60", "--schedule", lateCut,

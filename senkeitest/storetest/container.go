@@ -28,7 +28,7 @@ func runInContainer(
 	})
 }
 
-// executeInContainer is [runcommand.Prepared.Execute] for a run that needs a container.
+// executeInContainer is [settings.execute] for a run that needs a container.
 func (s *settings) executeInContainer(t testing.TB, needed *simcontainer.NeededError, store string) (harness.Result, error) {
 	// The container gets only a command line, and a harness.Test can hold promises for which there is no flag.
 	if !s.flags.Parsed() || s.Given != nil {

@@ -18,7 +18,6 @@ import (
 	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/internal/run/binaries"
-	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/virtual/simcontainer"
 )
@@ -130,12 +129,23 @@ func (s *settings) withStore(execute func(store string) (harness.Result, error))
 
 // execute records and judges the run.
 func (s *settings) execute(t testing.TB, r *runcommand.Prepared, store string) (harness.Result, error) {
-	_, result, err := r.Execute(t.Context(), store, runcommand.Frontend{
-		Out:      testLog{t: t},
-		Starting: func(harness.Dir) experiment.Observer { return testLog{t: t} },
-		Judge:    func(dir harness.Dir) (harness.Result, error) { return s.judge(t.Context(), dir) },
-	})
-	return result, err
+	ctx, log := t.Context(), testLog{t: t}
+	runner, err := r.NewRunner(ctx, store, log, s.judge)
+	if err != nil {
+		return harness.Result{}, err
+	}
+	defer runner.Close()
+
+	run, err := runner.Run(ctx, r.Spec(), r.WithWarnings(log, log))
+	if err != nil {
+		return harness.Result{}, err
+	}
+
+	run.Result, err = s.judge(ctx, run.Dir)
+	if err == nil {
+		err = runner.Keep(ctx, run)
+	}
+	return run.Result, err
 }
 
 func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, error) {

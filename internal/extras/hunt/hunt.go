@@ -198,13 +198,13 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 	}
 
 	// Runs on real nodes are judged when the loop hands them over; see liveHunt.judge.
-	options.Judge = func(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
-	launcher, err := h.Setup.NewLauncher(ctx, h.System, runtime)
+	options.Judge = nil
+	runner, err := h.Setup.NewLiveRunner(ctx, h.System, runtime, options)
 	if err != nil {
 		return nil, err
 	}
-	h.System.Executables.Versions = launcher.System.Executables.Versions
-	return &runsetup.LiveRunner{Launcher: launcher, Options: options}, nil
+	h.System.Executables.Versions = runner.System.Executables.Versions
+	return runner, nil
 }
 
 // play makes all runs of the hunt on runner.

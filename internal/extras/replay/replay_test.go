@@ -36,13 +36,13 @@ func record(ctx context.Context, t require.TestingT, store string, args []string
 	if err != nil {
 		return ""
 	}
-	dir, _, err := prepared.Execute(ctx, store, runcommand.Frontend{
-		Out:      io.Discard,
-		Starting: func(harness.Dir) experiment.Observer { return experiment.Silent{} },
-		Judge:    func(dir harness.Dir) (harness.Result, error) { return notJudged(ctx, dir) },
-	})
+	runner, err := prepared.NewRunner(ctx, store, io.Discard, notJudged)
 	require.NoError(t, err)
-	return dir
+	defer runner.Close()
+
+	run, err := runner.Run(ctx, prepared.Spec(), experiment.Silent{})
+	require.NoError(t, err)
+	return run.Dir
 }
 
 // requireExactReplay replays the run in dir, and returns the new run.

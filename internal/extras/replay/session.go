@@ -54,8 +54,8 @@ type Session struct {
 
 	options   Options
 	system    systems.System
-	launcher  *runsetup.Launcher  // of real nodes
-	violation reproduce.Violation // of a run on real nodes
+	live      *runsetup.LiveRunner // of real nodes
+	violation reproduce.Violation  // of a run on real nodes
 }
 
 // Open builds the store of a recording that is no plan. The caller must close the session.
@@ -168,10 +168,10 @@ func (s *Session) openLive(ctx context.Context) error {
 		return err
 	}
 
-	if s.launcher, err = r.Setup.NewLauncher(ctx, s.system, rt); err != nil {
+	if s.live, err = r.Setup.NewLiveRunner(ctx, s.system, rt, s.options.Options); err != nil {
 		return err
 	}
-	s.Loop = &experiment.Loop{Runner: &runsetup.LiveRunner{Launcher: s.launcher, Options: s.options.Options}}
+	s.Loop = &experiment.Loop{Runner: s.live}
 	return nil
 }
 

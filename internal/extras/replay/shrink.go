@@ -77,7 +77,7 @@ func (s *Session) Bundle(shrunk shrink.Result) error {
 	if err != nil {
 		return err
 	}
-	sys, built := s.launcher.System, s.launcher.Binaries
+	sys, built := s.live.System, s.live.Binaries
 	parts := reproduce.Parts{Binaries: []string{self}, Programs: sys.Executables.Programs, Upgrades: sys.Executables.Upgrades}
 
 	// The other machine may need the agent for Docker.

@@ -1,4 +1,4 @@
-// Package experiment holds what all commands share that make many runs, or make a run again.
+// Package experiment holds what all commands share that make runs: one, many, or the same one again.
 //
 // It has four parts:
 //

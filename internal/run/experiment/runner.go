@@ -8,12 +8,14 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/base/cmdline"
 )
 
 // Runner makes runs on one build of one store. Its methods may be called concurrently.
 type Runner interface {
-	// Run carries out spec and judges it. The caller must keep or discard the run. A runner passes its context
-	// through [Limit], so that a [Loop] can end a run that overstays the budget.
+	// Run carries out spec and judges it, unless the runner was made to leave that to its caller. The caller must keep or
+	// discard the run. A runner passes its context through [Limit], so that a [Loop] can end a run that overstays the
+	// budget.
 	//
 	// An error means that the run came to no verdict: Senkei failed, real nodes did not start, or ctx ended. If such a
 	// run is in the store, Run returns it together with the error.
@@ -29,6 +31,8 @@ type Runner interface {
 
 // Observer follows the progress of a run.
 type Observer interface {
+	// Recording receives the directory of a run that is about to begin, unless that directory is temporary.
+	Recording(dir harness.Dir)
 	// KeyPrefix receives the common prefix of the keys that the run will leave behind in the store, so that the
 	// user can find them later. It is called before the run starts, and only if there is such a prefix.
 	KeyPrefix(prefix string)
@@ -44,6 +48,7 @@ type Observer interface {
 // Silent is an Observer that ignores everything.
 type Silent struct{}
 
+func (Silent) Recording(harness.Dir)     {}
 func (Silent) KeyPrefix(string)          {}
 func (Silent) Startup(string)            {}
 func (Silent) Snapshot(harness.Snapshot) {}
@@ -72,8 +77,32 @@ func (o Options) Stamp(spec Spec) Spec {
 	return spec
 }
 
-// Check sets run.Result. A check that runs out of time is no error, but makes the run undecided.
+// NewRunInStore stamps spec, and creates the directory of its run in the store.
+func (o Options) NewRunInStore(spec Spec) (*Run, error) {
+	spec = o.Stamp(spec)
+
+	name := spec.Test.Name
+	if spec.FollowsLeader {
+		name += "-again"
+	}
+	dir, err := harness.NewDir(o.Store, name, spec.Test.Started)
+	if err != nil {
+		return nil, err
+	}
+
+	if spec.Test.Replay == "" {
+		spec.Test.Replay = cmdline.Senkei("replay", dir).String()
+	}
+	return &Run{Spec: spec, Dir: dir}, nil
+}
+
+// Check sets run.Result. A check that runs out of time is no error, but makes the run undecided. A nil judge
+// leaves it undecided too.
 func (judge Judge) Check(ctx context.Context, run *Run) error {
+	if judge == nil {
+		run.SetResult(harness.Result{})
+		return nil
+	}
 	result, err := judge(ctx, run.Dir)
 
 	// A run that was ended by force may have left files that cannot be read to their end.

@@ -2,7 +2,6 @@ package runcommand
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -22,43 +21,19 @@ type Maelstrom struct {
 	ScheduleFile string // if it is empty, faults of the kinds in Test.Nemesis are drawn at random
 }
 
-// MaelstromFrontend shows such a run to the user.
-type MaelstromFrontend struct {
-	Out io.Writer // receives warnings
-	// Starting is called before the nodes start. It returns the hooks of the run, and a function to call when it ends.
-	Starting func(t harness.Test, dir harness.Dir) (hooks maelstrom.Hooks, ended func())
-	// Judge calls the function [Judge] within the user's limits.
-	Judge func(dir harness.Dir) error
-}
-
-// Execute records the run in a new directory under store, and judges it.
-func (m Maelstrom) Execute(ctx context.Context, store string, f MaelstromFrontend) error {
+// Prepare plans the run's faults, and creates its directory under store. It prints warnings to out.
+func (m *Maelstrom) Prepare(ctx context.Context, store string, out io.Writer) (nemesis.Schedule, harness.Dir, error) {
 	m.Test.Started, m.Test.Owner = time.Now().UTC(), owner.Self()
-	schedule, err := m.planFaults(f.Out)
+	schedule, err := m.planFaults(out)
 	if err != nil {
-		return err
+		return nil, "", err
 	}
 
-	if err := RemoveCrashed(ctx, f.Out); err != nil {
-		return err
+	if err := RemoveCrashed(ctx, out); err != nil {
+		return nil, "", err
 	}
 	dir, err := harness.NewDir(store, m.Test.Name, m.Test.Started)
-	if err != nil {
-		return err
-	}
-	hooks, ended := f.Starting(m.Test, dir)
-	err = maelstrom.Run(ctx, m.Test, m.Settings, schedule, dir, hooks)
-	ended()
-
-	// If a node failed, that is the outcome. The history so far is judged only so that the run has a report.
-	if errors.As(err, new(maelstrom.NodeError)) {
-		_ = f.Judge(dir)
-		return fmt.Errorf("%w\nThe logs of all nodes are in %s", err, dir.NodeLogs())
-	}
-	if err != nil {
-		return err
-	}
-	return f.Judge(dir)
+	return schedule, dir, err
 }
 
 // planFaults returns the run's schedule, and sets m.Test.Nemesis to the kinds of fault in it.

@@ -1,5 +1,5 @@
 // Package runcommand is "senkei run" without its terminal. The command and package storetest both call [AddFlags],
-// [Prepare] and [Prepared.Execute], so the same flags give them the same run and the same verdict.
+// [Prepare], [Prepared.NewRunner] and [Judge], so the same flags give them the same run and the same verdict.
 package runcommand
 
 import (
@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"senkei/checker"
 	"senkei/harness"
+	"senkei/internal/harness/traits"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
@@ -104,72 +104,32 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 	return sys, o.Check(sys)
 }
 
-// Frontend shows a run to the user.
-type Frontend struct {
-	Out io.Writer // receives warnings
-	// Starting is called once the executables are built. It returns the observer of the run in dir.
-	Starting func(dir harness.Dir) experiment.Observer
-	// Judge calls the function [Judge] within the user's limits. It may be called for several runs, and last for the
-	// one that Execute returns.
-	Judge func(dir harness.Dir) (harness.Result, error)
-}
-
-// Execute builds the store, records the run in a new directory under store, and judges it. A violation on virtual
-// time is replayed, and the result says whether it repeated. The directory is empty if the run did not get that far.
+// NewRunner builds the store, and returns a runner that records in the folder store, and reports its steps to out. The
+// caller checks the run itself, passes it to the runner's Keep, and closes the runner.
 //
-// If a node fails on virtual time, the result may be that of a cross-check; see [simrunner.Runner.Review].
-func (r *Prepared) Execute(ctx context.Context, store string, f Frontend) (harness.Dir, harness.Result, error) {
-	if r.Runtime.Name != harness.Simulated && r.Runtime.Name != harness.Virtual {
-		if err := RemoveCrashed(ctx, f.Out); err != nil {
-			return "", harness.Result{}, err
-		}
+// Only a simulation of Go programs uses recheck. Its Keep replays a failed run and compares it with real processes, so it
+// has further runs to check.
+func (r *Prepared) NewRunner(
+	ctx context.Context, store string, out io.Writer, recheck experiment.Judge,
+) (experiment.Runner, error) {
+	options := experiment.Options{
+		Store: store, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
 	}
-	launcher, err := r.options.NewLauncher(ctx, r.System, r.Runtime)
-	if err != nil {
-		return "", harness.Result{}, err
-	}
-	defer launcher.Close()
-	var simulation *simrunner.Runner
-	if launcher.Virtual != nil {
-		if err := launcher.Virtual.CheckFunctions(r.Spec().Faults); err != nil { // before the run gets a folder
-			return "", harness.Result{}, err
-		}
-		simulation = r.newReviewer(launcher, store, f)
-		defer simulation.Close()
-	}
-	dir, err := harness.NewDir(store, r.Test.Name, r.Test.Started)
-	if err != nil {
-		return "", harness.Result{}, err
-	}
-	observer := f.Starting(dir)
-	r.printWarnings(f.Out)
-	if err := launcher.Run(ctx, r.Spec(), dir, responseWarner{observer, f.Out}); err != nil {
-		if simulation != nil {
-			err = simulation.CrossCheckStart(ctx, r.Spec(), err)
-		}
-		return dir, harness.Result{}, err
-	}
-	if err := printRunningNodes(f.Out, dir); err != nil {
-		return dir, harness.Result{}, err
-	}
-	result, err := f.Judge(dir)
-	failed := result.Checks.Status == checker.Invalid || result.NodeFailed()
-	if err != nil || simulation == nil || !failed {
-		return dir, result, err
-	}
-	reviewed := &experiment.Run{Spec: r.Spec(), Dir: dir, Result: result}
-	err = simulation.Review(ctx, reviewed)
-	return reviewed.Dir, reviewed.Result, err
-}
 
-// newReviewer returns the runner for those further runs on the launcher's simulation that check a failed one.
-func (r *Prepared) newReviewer(launcher *runsetup.Launcher, store string, f Frontend) *simrunner.Runner {
-	return simrunner.Of(r.System, launcher.Virtual, simrunner.Options{Options: experiment.Options{
-		Store:    store,
-		Version:  r.Test.Version,
-		Judge:    func(_ context.Context, dir harness.Dir) (harness.Result, error) { return f.Judge(dir) },
-		Progress: func(line string) { fmt.Fprintln(f.Out, line) },
-	}})
+	runtime := traits.Of(r.Runtime.Name)
+	if runtime.SimulatesPrograms() {
+		options.Judge = recheck
+		runner, err := simrunner.New(ctx, r.System, r.Test, simrunner.Options{Options: options})
+		return simrunner.Single{Runner: runner}, err
+	}
+
+	// The nodes and faults of a run that was killed could disturb this one.
+	if !runtime.InProcess {
+		if err := RemoveCrashed(ctx, out); err != nil {
+			return nil, err
+		}
+	}
+	return r.options.NewLiveRunner(ctx, r.System, r.Runtime, options)
 }
 
 // Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output

@@ -27,26 +27,40 @@ func (r *Prepared) printWarnings(out io.Writer) {
 	}
 }
 
-// responseWarner adds a warning about unsolicited HTTP responses to an observer.
-type responseWarner struct {
-	experiment.Observer
-	out io.Writer
+// WithWarnings returns an observer that also prints the warnings about the run to out.
+func (r *Prepared) WithWarnings(observer experiment.Observer, out io.Writer) experiment.Observer {
+	return &warner{Observer: observer, run: r, out: out}
 }
 
-func (w responseWarner) Finished(unsolicited int64) {
+type warner struct {
+	experiment.Observer
+	run *Prepared
+	out io.Writer
+	dir harness.Dir
+}
+
+func (w *warner) Recording(dir harness.Dir) {
+	w.Observer.Recording(dir)
+	w.dir = dir
+	w.run.printWarnings(w.out)
+}
+
+func (w *warner) Finished(unsolicited int64) {
 	w.Observer.Finished(unsolicited)
 	if unsolicited > 0 {
 		fmt.Fprintf(w.out, "The store sent %d HTTP responses without a request. HTTP forbids that, "+
 			"and clients may have taken one for the answer to their next request.\n", unsolicited)
 	}
+	printRunningNodes(w.out, w.dir)
 }
 
 // printRunningNodes prints the addresses of the nodes left running after a run stopped at a violation.
-func printRunningNodes(out io.Writer, dir harness.Dir) error {
+func printRunningNodes(out io.Writer, dir harness.Dir) {
 	t, err := dir.ReadTest()
 	if err != nil || len(t.Kept) == 0 {
-		return err
+		return // the check reports a file that cannot be read
 	}
+
 	fmt.Fprintln(out, "The run stopped at a violation. Its nodes are still there, with their faults:")
 	for _, n := range slices.Sorted(maps.Keys(t.Kept)) {
 		fmt.Fprintf(out, "  %s  http://%s\n", n, t.Kept[n])
@@ -55,5 +69,4 @@ func printRunningNodes(out io.Writer, dir harness.Dir) error {
 		fmt.Fprintln(out, "They can no longer reach each other, because the proxies between them ended with the run.")
 	}
 	fmt.Fprintln(out, "Remove them with `senkei heal` once this command has ended.")
-	return nil
 }

@@ -5,7 +5,7 @@
 //  2. [Options.ApplyDefaults] chooses the settings that depend on that store.
 //  3. [Options.Check] validates the settings.
 //  4. [Options.Plan] chooses the runtime, and builds the test and its fault schedule.
-//  5. [Launcher.Run] starts the nodes and records the run.
+//  5. [LiveRunner.Run] starts the nodes and records the run.
 //
 // No node starts before the last step. A mistake in the settings is a usage error that names the flag to change.
 package runsetup

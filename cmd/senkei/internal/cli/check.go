@@ -111,6 +111,15 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (ver
 	return result, err
 }
 
+// Recheck returns [CheckAfterRun] for the further runs with which a runner confirms a failure. Their verdicts count even if
+// their reports cannot be written.
+func (l *CheckLimits) Recheck(cmd *cobra.Command) experiment.Judge {
+	return func(_ context.Context, dir harness.Dir) (harness.Result, error) {
+		result, err := CheckAfterRun(cmd, dir, *l)
+		return result.Result, err
+	}
+}
+
 // interruptedCheckTime is the time limit for checking an interrupted run and writing its report.
 const interruptedCheckTime = time.Second
 

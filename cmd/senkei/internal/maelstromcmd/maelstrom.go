@@ -4,6 +4,7 @@ package maelstromcmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -18,7 +19,6 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -115,23 +115,30 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 	}
 	t.Seed, t.Version, t.Replay = f.seed, cli.Version, f.commandLine(cmd, settings.Args)
 
-	var result verdict.Result
 	run := runcommand.Maelstrom{Test: t, Settings: settings, ScheduleFile: f.schedule}
-	err := run.Execute(ctx, f.store, runcommand.MaelstromFrontend{
-		Out: out,
-		Starting: func(t harness.Test, dir harness.Dir) (maelstrom.Hooks, func()) {
-			terminal.PrintLine(out, "Senkei: %d × %s, workload %s with %s for %v, %s, seed %d", len(t.Nodes), t.System, t.Workload,
-				textfmt.Count(t.Clients, "client"), time.Duration(t.Time),
-				cmp.Or(strings.Join(t.Nemesis, ", "), "no faults"), t.Seed)
-			terminal.PrintLine(out, "Recording to %s", dir)
-			meter := terminal.NewRunProgress(out, time.Duration(t.Time))
-			return f.hooks(meter), meter.Finish
-		},
-		Judge: func(dir harness.Dir) (err error) {
-			result, err = cli.CheckAfterRun(cmd, dir, f.limits)
-			return err
-		},
-	})
+	schedule, dir, err := run.Prepare(ctx, f.store, out)
+	if err != nil {
+		return err
+	}
+	t = run.Test
+	terminal.PrintLine(out, "Senkei: %d × %s, workload %s with %s for %v, %s, seed %d", len(t.Nodes), t.System, t.Workload,
+		textfmt.Count(t.Clients, "client"), time.Duration(t.Time), cmp.Or(strings.Join(t.Nemesis, ", "), "no faults"), t.Seed)
+	terminal.PrintLine(out, "Recording to %s", dir)
+
+	meter := terminal.NewRunProgress(out, time.Duration(t.Time))
+	err = maelstrom.Run(ctx, t, settings, schedule, dir, f.hooks(meter))
+	meter.Finish()
+
+	// If a node failed, that is the outcome. The history so far is checked only so that the run has a report.
+	if errors.As(err, new(maelstrom.NodeError)) {
+		_, _ = cli.CheckAfterRun(cmd, dir, f.limits)
+		return fmt.Errorf("%w\nThe logs of all nodes are in %s", err, dir.NodeLogs())
+	}
+	if err != nil {
+		return err
+	}
+
+	result, err := cli.CheckAfterRun(cmd, dir, f.limits)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func (s *Runner) Keep(ctx context.Context, r *experiment.Run) error {
 		return err
 	}
 	if s.ReviewsKeptRuns {
-		return s.Review(ctx, r)
+		return s.review(ctx, r)
 	}
 	return s.conclude(ctx, r)
 }
@@ -73,12 +73,11 @@ func (s *Runner) moveToStore(r *experiment.Run) error {
 	return nil
 }
 
-// Review compares a run in which a node failed with real processes, and replays an invalid one. The run must be of the
-// runner's build, and in its store. Review judges it again, so that its report has the findings.
+// review compares a run in which a node failed with real processes, and replays an invalid one. The run must be of the
+// runner's build, and in its store. review judges it again, so that its report has the findings.
 //
-// If those further runs fail in other ways, r gains their failures, and may come to stand for one of them. The last call
-// of Options.Judge is for r.Dir.
-func (s *Runner) Review(ctx context.Context, r *experiment.Run) error {
+// If those further runs fail in other ways, r gains their failures, and may come to stand for one of them.
+func (s *Runner) review(ctx context.Context, r *experiment.Run) error {
 	// A run that did not come from Run has not had these two checks. The violation stands if they are interrupted.
 	if err := s.tryJournalOrder(ctx, r); err != nil && ctx.Err() == nil {
 		return err

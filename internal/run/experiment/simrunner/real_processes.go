@@ -18,14 +18,14 @@ import (
 // realPrograms holds the simulated packages, built as ordinary programs for cross-checks.
 type realPrograms struct {
 	packages binaries.Set
-	launcher *runsetup.Launcher // nil until they are built
+	runner   *runsetup.LiveRunner // nil until they are built
 }
 
 func (p *realPrograms) remove() error {
-	if p.launcher == nil {
+	if p.runner == nil {
 		return nil
 	}
-	return errors.Join(p.packages.Remove(), p.launcher.Close())
+	return errors.Join(p.packages.Remove(), p.runner.Close())
 }
 
 // errNotIsolated says why real processes were not started.
@@ -55,14 +55,14 @@ func (s *Runner) buildReal(ctx context.Context, t harness.Test, occasion string)
 
 	s.Progress(occasion + " Trying the same on real processes.")
 	p := &s.crossChecker.real
-	if p.launcher != nil {
+	if p.runner != nil {
 		return nil
 	}
 	sys, setup := s.system, runsetup.Options{Test: t}
 	var err error
 	p.packages, err = binaries.BuildAllPackages(ctx, &sys)
 	if err == nil {
-		p.launcher, err = setup.NewLauncher(ctx, sys, runtimes.IsolatedLocal(nil))
+		p.runner, err = setup.NewLiveRunner(ctx, sys, runtimes.IsolatedLocal(nil), s.Options.Options)
 	}
 	if err != nil {
 		return errors.Join(err, p.packages.Remove())
@@ -77,12 +77,12 @@ func (s *Runner) runReal(ctx context.Context, spec experiment.Spec) (*experiment
 		return nil, err
 	}
 
-	launcher := s.crossChecker.real.launcher
-	launcher.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(spec.Test))
-	spec.Test.Runtime = launcher.Runtime.Name
+	runner := s.crossChecker.real.runner
+	runner.Runtime = runtimes.IsolatedLocal(s.build.TemporaryInputs(spec.Test))
+	spec.Test.Runtime = runner.Runtime.Name
 	r := &experiment.Run{Spec: s.Stamp(spec), Dir: dir, Temporary: dir}
 
-	err = launcher.Run(ctx, r.Spec, dir, experiment.Silent{})
+	err = runner.Record(ctx, r.Spec, dir, experiment.Silent{})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}

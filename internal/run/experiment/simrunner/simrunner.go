@@ -27,7 +27,7 @@ type Options struct {
 	JudgeBranch experiment.Judge
 	// Cover instruments the store for [Runner.Coverage]. The reference node then gets no bug.
 	Cover bool
-	// ReviewsKeptRuns is set if the kept runs are findings, which are new to the user; see [Runner.Review].
+	// ReviewsKeptRuns is set if the kept runs are findings, which are new to the user; see [Runner.review].
 	ReviewsKeptRuns bool
 	// IsCrossChecked is set if the runs repeat the failure of a node that has been compared with real processes already.
 	IsCrossChecked bool
@@ -57,13 +57,9 @@ func New(ctx context.Context, sys systems.System, t harness.Test, o Options) (*R
 	if err != nil {
 		return nil, err
 	}
-	return Of(sys, build, o), nil
-}
 
-// Of returns a runner on a build of sys. Closing the runner closes the build.
-func Of(sys systems.System, build *launch.Build, o Options) *Runner {
 	sys.Executables.Versions = build.Versions
-	return &Runner{Options: o, system: sys, build: build, crossChecker: newCrossChecker()}
+	return &Runner{Options: o, system: sys, build: build, crossChecker: newCrossChecker()}, nil
 }
 
 // System returns the store, with the versions that were built.
