@@ -50,7 +50,8 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 	const summaryStep = "      - name: Write the job summary\n"
 	require.Contains(t, workflow, summaryStep)
 	withSim := strings.Replace(workflow, summaryStep, yamlBlock(t, "guide/ci.md", "Simulate as well")+summaryStep, 1)
-	for _, text := range []string{workflow, withSim, yamlBlock(t, "reference/campaigns.md", "Share the work")} {
+	own := readFile(t, repository, ".github/workflows/ci.yml")
+	for _, text := range []string{own, workflow, withSim, yamlBlock(t, "reference/campaigns.md", "Share the work")} {
 		out, err := lint(text)
 		require.NoError(t, err, out)
 	}
