@@ -8,10 +8,11 @@
 //
 //   - [senkei/senkeitest] records and checks concurrent Go code in go test.
 //   - [senkei/senkeitest/storetest] tests a replicated store as "senkei run" does.
-//   - [senkei/simtest] tests a protocol, written as a [senkei/machine.Node], in the deterministic simulator.
 //   - [senkei/history] defines operations and histories.
 //   - [senkei/checker] defines properties and verdicts. [senkei/checker/linearizable] checks a history against
-//     one of [senkei/checker/models], and [senkei/checker/isolation] checks transactions.
+//     one of [senkei/checker/models].
+//   - [senkei/harness] runs one of [senkei/workloads] under the faults of [senkei/nemesis], on a system and a runtime
+//     that implement the interfaces of [senkei/harness/cluster].
 //
 // docs/checking/library.md introduces the library, and docs/dev/architecture.md maps the code.
 package senkei

@@ -87,15 +87,18 @@ func TestPackagesRespectTheProhibitions(t *testing.T) {
 	}
 }
 
-func TestTheMapNamesOnlyPathsThatExist(t *testing.T) {
-	page, err := os.ReadFile("docs/dev/architecture.md")
-	require.NoError(t, err)
-
-	paths := regexp.MustCompile("`(\\w+/[\\w/.*]+)`").FindAllStringSubmatch(string(page), -1)
-	require.NotEmpty(t, paths)
-	for _, path := range paths {
-		matches, err := filepath.Glob(strings.TrimSuffix(path[1], "/"))
+func TestTheMapsNameOnlyPathsThatExist(t *testing.T) {
+	for _, name := range []string{"docs/dev/architecture.md", "CONTRIBUTING.md"} {
+		page, err := os.ReadFile(name)
 		require.NoError(t, err)
-		require.NotEmpty(t, matches, "docs/dev/architecture.md names %s, which does not exist", path[1])
+
+		paths := regexp.MustCompile("`(\\w+/[\\w/.*]+)`").FindAllStringSubmatch(string(page), -1)
+		require.NotEmpty(t, paths)
+		for _, path := range paths {
+			matches, err := filepath.Glob(strings.TrimSuffix(path[1], "/"))
+			require.NoError(t, err)
+			isBuilt := strings.HasPrefix(path[1], "bin/")
+			require.True(t, len(matches) > 0 || isBuilt, "%s names %s, which does not exist", name, path[1])
+		}
 	}
 }
