@@ -99,9 +99,9 @@ func TestDocsCountsAreCurrent(t *testing.T) {
 func TestDocsNameEveryTableEntry(t *testing.T) {
 	pages := readDocs(t)
 	for path, all := range map[string][]string{
-		"docs/reference/workloads.md": names(workloads.All(), func(w workloads.Workload) string { return w.Name }),
-		"docs/checking/histories.md":  names(specs.All(), func(m specs.Spec) string { return m.ID }),
-		"docs/reference/faults.md":    names(nemesis.Kinds(), func(k nemesis.Kind) string { return k.Name() }),
+		"docs/reference/workloads.md": textfmt.Names(workloads.All(), func(w workloads.Workload) string { return w.Name }),
+		"docs/checking/histories.md":  textfmt.Names(specs.All(), func(m specs.Spec) string { return m.ID }),
+		"docs/reference/faults.md":    textfmt.Names(nemesis.Kinds(), func(k nemesis.Kind) string { return k.Name() }),
 	} {
 		for _, name := range all {
 			require.Contains(t, pages[path], "`"+name+"`", path)
@@ -210,8 +210,4 @@ func TestDocsLinksResolve(t *testing.T) {
 			}
 		}
 	}
-}
-
-func names[T any](all []T, name func(T) string) []string {
-	return strings.Split(textfmt.JoinNames(all, name), ", ")
 }

@@ -17,6 +17,7 @@ import (
 	"senkei/harness/spelling"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
@@ -133,12 +134,7 @@ func listScenes(w io.Writer, kinds nemesis.Table) {
 }
 
 func sceneNames(kinds nemesis.Table) []string {
-	var names []string
-	for _, scene := range kinds.Scenes() {
-		names = append(names, nemesis.SceneName(scene.Name))
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(slices.Values(runsetup.SceneNames(kinds)))
 }
 
 const healSteps = `- {at: 8s, fault: heal}

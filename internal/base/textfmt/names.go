@@ -5,11 +5,16 @@ import (
 	"strings"
 )
 
-// JoinNames joins the names of all elements with commas. It returns "none" if there are no elements.
-func JoinNames[T any](all []T, name func(T) string) string {
+// Names returns the name of each element.
+func Names[T any](all []T, name func(T) string) []string {
 	names := make([]string, 0, len(all))
 	for _, v := range all {
 		names = append(names, name(v))
 	}
-	return cmp.Or(strings.Join(names, ", "), "none")
+	return names
+}
+
+// JoinNames joins the names of all elements with commas. It returns "none" if there are no elements.
+func JoinNames[T any](all []T, name func(T) string) string {
+	return cmp.Or(strings.Join(Names(all, name), ", "), "none")
 }

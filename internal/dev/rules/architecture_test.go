@@ -51,6 +51,11 @@ var prohibitions = []prohibition{
 		never: []string{"harness/systems/declared", "harness/systems/node", "harness/cluster/live", "internal/run/"},
 	},
 	{
+		rule:  "the commands' shared flags and printing know no extras",
+		from:  []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdict"},
+		never: []string{"internal/extras/"},
+	},
+	{
 		rule: "a node contains nothing of the tester",
 		from: []string{"node/", "machine/", "cmd/senkei-node"},
 		only: []string{"node/", "machine/", "history/", "internal/base/"},

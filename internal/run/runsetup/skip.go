@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"senkei/harness/spelling"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
 )
@@ -64,11 +65,13 @@ func findSkipName(word string, kinds nemesis.Table) (name string, ok bool) {
 	return meant[0], true
 }
 
+// SceneNames returns the names by which users choose the scenes of kinds.
+func SceneNames(kinds nemesis.Table) []string {
+	return textfmt.Names(kinds.Scenes(), func(scene nemesis.Mix) string { return nemesis.SceneName(scene.Name) })
+}
+
 func unknownSkipError(word string, kinds nemesis.Table) error {
-	names := kinds.Names()
-	for _, scene := range kinds.Scenes() {
-		names = append(names, nemesis.SceneName(scene.Name))
-	}
+	names := append(kinds.Names(), SceneNames(kinds)...)
 
 	near, _, _ := kinds.Meaning(word) // the word may name a variant of a kind
 	if !slices.Contains(names, near) {

@@ -20,6 +20,7 @@ import (
 // This file implements "senkei bugs" and "senkei bugs show", which print the catalogue of bugs that can be
 // injected into the reference node. The bugs themselves are patches in node/bugs.
 
+// Bugs returns the command "senkei bugs".
 func Bugs() *cobra.Command {
 	const short = "List the known bugs that can be built into the node"
 	cmd := cli.ListCommand("bugs", short, func(_ context.Context, w io.Writer) error {

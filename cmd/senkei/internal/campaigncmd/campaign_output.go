@@ -97,13 +97,18 @@ func addShardProblems(v *verdict.Text, s campaign.Summary) {
 			"The absence of other findings therefore proves nothing.")
 	}
 	if n := len(s.Missing); n > 0 {
-		v.Add(verdict.RankEssential, "Missing: %s, %s", textfmt.Count(n, "shard"), verdict.JoinFirstNames(s.Missing, strconv.Itoa))
+		v.Add(verdict.RankEssential, "Missing: %s, %s", textfmt.Count(n, "shard"), listShards(s.Missing))
 	}
 	if n := len(s.Disputed); n > 0 {
 		v.Warn("Conflicting results, which a simulation must never give: %s, %s",
-			textfmt.Count(n, "shard"), verdict.JoinFirstNames(s.Disputed, strconv.Itoa))
+			textfmt.Count(n, "shard"), listShards(s.Disputed))
 	}
 	for _, b := range s.Broken {
 		v.Warn("Restarted: shard %d: %s", b.Number, strings.Join(b.Why, "; "))
 	}
+}
+
+// listShards lists the first ten numbers, and counts the others.
+func listShards(numbers []int) string {
+	return textfmt.JoinFirst(textfmt.Names(numbers, strconv.Itoa), 10)
 }

@@ -70,7 +70,8 @@ func (p *campaignProgress) text(ended bool) string {
 	text := fmt.Sprintf("%d of %d shards, %s, %d failed", p.done, p.shards, textfmt.Count(runs, "run"), findings)
 	if !ended {
 		elapsed := time.Since(p.began)
-		text += textfmt.TimeLeftClause(textfmt.EstimateTimeLeft(elapsed, done, float64(p.shards-p.reused))) + terminal.DescribeRate(runs, elapsed)
+		text += textfmt.TimeLeftClause(textfmt.EstimateTimeLeft(elapsed, done, float64(p.shards-p.reused)))
+		text += terminal.DescribeRate(runs, elapsed)
 	}
 	if p.pods > 0 {
 		text += fmt.Sprintf(", %d pods", p.pods)

@@ -14,6 +14,7 @@ import (
 // This file replaces kubernetes.go in a build without the Kubernetes libraries. When a command needs those
 // libraries, it compiles another senkei binary that includes them, and reruns itself there.
 
+// HasKubernetes reports whether this binary includes the Kubernetes libraries.
 const HasKubernetes = false
 
 func (f *podFlags) manifest(cmd *cobra.Command, file string) error {

@@ -29,6 +29,7 @@ type matrixFlags struct {
 	jobs        int
 }
 
+// Matrix returns the command "senkei matrix".
 func Matrix() *cobra.Command {
 	var f matrixFlags
 	cmd := &cobra.Command{

@@ -9,6 +9,7 @@ import (
 	"senkei/internal/run/usage"
 )
 
+// Serve returns the command "senkei serve".
 func Serve() *cobra.Command {
 	var store, listen string
 	cmd := &cobra.Command{

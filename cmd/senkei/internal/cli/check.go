@@ -33,6 +33,7 @@ type CheckLimits struct {
 	IsSearch bool
 }
 
+// AddFlags sets l to the defaults, and adds --check-time and --memory to cmd.
 func (l *CheckLimits) AddFlags(cmd *cobra.Command) {
 	*l = DefaultLimits()
 	cmd.Flags().DurationVar(&l.Time, "check-time", l.Time,
@@ -63,6 +64,7 @@ const (
 	MemoryMax    = 16 << 20 // MiB
 )
 
+// Validate returns a usage error for a limit that is out of range, or for an unknown algorithm.
 func (l *CheckLimits) Validate() error {
 	if l.Algorithm != "" && !slices.Contains(checker.Algorithms(), checker.Algorithm(l.Algorithm)) {
 		return usage.Errorf("--algorithm %q: choose one of %s", l.Algorithm, algorithmNames())
@@ -73,6 +75,7 @@ func (l *CheckLimits) Validate() error {
 	)
 }
 
+// Checker returns the limits that a checker enforces itself. The time limit reaches it through its context.
 func (l *CheckLimits) Checker() checker.Limits {
 	return checker.Limits{MemoryBytes: l.memory << 20, Algorithm: checker.Algorithm(l.Algorithm)}
 }

@@ -40,6 +40,7 @@ func (f *KnownFlag) Set(path string) error {
 // knownCommands are the commands that let known failures pass.
 var knownCommands = []string{"run", "hunt", "sim", "matrix", "campaign run", "campaign merge", "campaign show"}
 
+// AddKnownFlag adds --known to cmd, if that command takes it.
 func AddKnownFlag(cmd *cobra.Command) {
 	if slices.Contains(knownCommands, SubcommandName(cmd)) {
 		cmd.Flags().Var(&KnownFlag{}, "known", "let the failures pass whose signatures this `FILE` lists")

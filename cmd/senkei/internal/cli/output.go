@@ -20,7 +20,7 @@ import (
 	"senkei/internal/virtual/launch"
 )
 
-// PrintResult prints the result. If an output file could not be written, print returns that error. Otherwise it returns the
+// PrintResult prints the result. If an output file could not be written, it returns that error. Otherwise it returns the
 // verdict's exit code as an error.
 func PrintResult(cmd *cobra.Command, c verdict.Result, asJSON bool) error {
 	out := cmd.OutOrStdout()
@@ -41,6 +41,7 @@ func AddJournalCommand(cmd *cobra.Command, v *verdict.Text, groups []tally.Group
 	v.AddCode(verdict.RankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", harness.JournalDisk).String())
 }
 
+// GroupsJSONUsage is the help text of --json for the commands that end in [FinishTally].
 const GroupsJSONUsage = "print the verdict and the symptoms as JSON on stdout, the text on stderr"
 
 // TextOutput returns where a command with the flag --json prints its text.
@@ -98,6 +99,7 @@ func AddVerboseFlag(cmd *cobra.Command) {
 	}
 }
 
+// IsVerbose reports whether cmd was given --verbose.
 func IsVerbose(cmd *cobra.Command) bool {
 	verbose, _ := cmd.Flags().GetBool("verbose") // false for a command without the flag
 	return verbose

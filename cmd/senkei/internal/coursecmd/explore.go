@@ -19,6 +19,7 @@ import (
 // This file implements "senkei explore", a bounded model check of the Raft implementation. Package explore
 // does the search. This file only handles the flags and prints the result.
 
+// Explore returns the command "senkei explore".
 func Explore() *cobra.Command {
 	o := explore.Options{Depth: 10, Nodes: 3, Terms: 2, Entries: 3}
 	var limit time.Duration

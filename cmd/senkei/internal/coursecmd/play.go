@@ -20,6 +20,7 @@ import (
 // browser, using the reference node's own code. Package player provides that page, and this file serves it on a
 // loopback address.
 
+// Play returns the command "senkei play".
 func Play() *cobra.Command {
 	var bug, listen, node string
 	cmd := &cobra.Command{

@@ -24,6 +24,7 @@ import (
 // Width is the most columns that a line of help takes.
 const Width = 100
 
+// Command returns the command "senkei help".
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:               "help [all|COMMAND|PAGE]",

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	module "senkei"
+	"senkei/internal/base/textfmt"
 )
 
 // This file finds the pages of the manual and the examples, which the executable embeds.
@@ -124,5 +125,5 @@ func exampleSchedules() []string { return embeddedFiles(scheduleDir, "*.yaml") }
 
 func embeddedFiles(dir, pattern string) []string {
 	paths, _ := fs.Glob(module.Source, path.Join(dir, pattern)) // fails only for a malformed pattern
-	return names(paths, path.Base)
+	return textfmt.Names(paths, path.Base)
 }

@@ -15,6 +15,7 @@ import (
 	"senkei/harness/spelling"
 	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
@@ -142,31 +143,25 @@ func withPrefix(words []string, prefix string) []string {
 // FlagValueLists maps the name of a flag to a function that lists the flag's valid values. An entry applies to every
 // command that has a flag of that name.
 func FlagValueLists() map[string]func() []string {
-	workload := func() []string { return names(workloads.All(), func(w workloads.Workload) string { return w.Name }) }
-	format := func() []string { return names(formats.All(), func(f formats.Format) string { return f.Name }) }
+	workload := func() []string {
+		return textfmt.Names(workloads.All(), func(w workloads.Workload) string { return w.Name })
+	}
+	format := func() []string { return textfmt.Names(formats.All(), func(f formats.Format) string { return f.Name }) }
 	fault := func() []string { return append(nemesis.Kinds().Names(), "none") }
 	bug := func() []string {
 		all, _ := bugs.All() // on error there are no completions
-		return names(all, func(b bugs.Bug) string { return b.Name })
+		return textfmt.Names(all, func(b bugs.Bug) string { return b.Name })
 	}
 	return map[string]func() []string{
 		"workload": workload, "format": format, "to": format, "nemesis": fault,
 		"bug": bug, "system": systems.Names, "runtime": runtimes.Names,
-		"model": func() []string { return names(specs.All(), func(s specs.Spec) string { return s.ID }) },
+		"model": func() []string { return textfmt.Names(specs.All(), func(s specs.Spec) string { return s.ID }) },
 		"algorithm": func() []string {
-			return names(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
+			return textfmt.Names(checker.Algorithms(), func(a checker.Algorithm) string { return string(a) })
 		},
 		"order": func() []string { return []string{"time", "index"} },
 		"on":    func() []string { return []string{cli.OnKubernetes} },
 	}
-}
-
-// names returns the name of each element.
-func names[T any](all []T, name func(T) string) (some []string) {
-	for _, one := range all {
-		some = append(some, name(one))
-	}
-	return some
 }
 
 // CompleteValues registers shell completion for the flag values of cmd and its subcommands.

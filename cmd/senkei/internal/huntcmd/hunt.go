@@ -29,6 +29,7 @@ type huntFlags struct {
 	limits    cli.CheckLimits
 }
 
+// Hunt returns the command "senkei hunt".
 func Hunt() *cobra.Command {
 	var f huntFlags
 	cmd := &cobra.Command{
@@ -88,10 +89,7 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 }
 
 func (f *huntFlags) run(cmd *cobra.Command) error {
-	ctx, out, began := cmd.Context(), cmd.OutOrStdout(), time.Now()
-	if f.json {
-		out = cmd.ErrOrStderr()
-	}
+	ctx, out, began := cmd.Context(), cli.TextOutput(cmd), time.Now()
 	h, err := f.newHunt(cmd)
 	if err != nil {
 		return err

@@ -209,7 +209,7 @@ func parseConcurrency(text string, nodes int) (int, error) {
 	return clients, usage.CheckRange("--concurrency", clients, 1, maelstromClientsMax)
 }
 
-// cli.CommandLine returns the shell command that repeats this run, including its seed. args holds the arguments
+// commandLine returns the shell command that repeats this run, including its seed. args holds the arguments
 // of the node program.
 func (f *maelstromFlags) commandLine(cmd *cobra.Command, args []string) string {
 	var words []string

@@ -18,6 +18,7 @@ import (
 // This file implements "senkei host", which runs a user's node program as a real server instead of in the
 // simulator. Package host supplies the clock, the disk and the network.
 
+// Host returns the command "senkei host".
 func Host() *cobra.Command {
 	var o host.Options
 	var command string

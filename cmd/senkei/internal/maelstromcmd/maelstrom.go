@@ -32,6 +32,7 @@ import (
 // Package maelstrom runs and checks the test. The flags, which follow Maelstrom's own, are in
 // flags.go.
 
+// Maelstrom returns the command "senkei maelstrom".
 func Maelstrom() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "maelstrom",
@@ -109,10 +110,7 @@ func warnOfPastedDashes(cmd *cobra.Command, args []string) {
 
 // run executes one test, from starting the nodes to printing the verdict.
 func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelstrom.Settings) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	if f.json {
-		out = cmd.ErrOrStderr()
-	}
+	ctx, out := cmd.Context(), cli.TextOutput(cmd)
 	t.Seed, t.Version, t.Replay = f.seed, cli.Version, f.commandLine(cmd, settings.Args)
 
 	run := runcommand.Maelstrom{Test: t, Settings: settings, ScheduleFile: f.schedule}

@@ -45,6 +45,7 @@ type replayFlags struct {
 	knownArgs []string // --known, as the user gave it
 }
 
+// Replay returns the command "senkei replay".
 func Replay() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
@@ -109,6 +110,7 @@ type RunFlags struct {
 }
 
 // Replay implements "senkei run --replay" for the run in dir.
+// Replay returns the command "senkei replay".
 func (f RunFlags) Replay(cmd *cobra.Command, dir string) error {
 	r := replayFlags{Flags: simcmd.Flags{Store: f.Store, Limits: f.Limits}, given: f.Options, json: f.JSON, tries: f.Tries}
 	r.Jobs = runtime.NumCPU()
@@ -229,8 +231,5 @@ func (f *replayFlags) withSession(
 }
 
 func (f *replayFlags) chooseOutput(cmd *cobra.Command) {
-	f.out = cmd.OutOrStdout()
-	if f.json {
-		f.out = cmd.ErrOrStderr()
-	}
+	f.out = cli.TextOutput(cmd)
 }

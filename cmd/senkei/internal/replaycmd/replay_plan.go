@@ -232,12 +232,8 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 	for _, s := range simulation.Story(small.Plan) {
 		fmt.Fprintf(out, "  %s\n", s)
 	}
-	return checkAndPrintRun(cmd, dir, f.Limits)
-}
 
-// checkAndPrintRun checks the run that cmd has recorded in dir, and prints the result.
-func checkAndPrintRun(cmd *cobra.Command, dir harness.Dir, limits cli.CheckLimits) error {
-	result, err := cli.CheckAfterRun(cmd, dir, limits)
+	result, err := cli.CheckAfterRun(cmd, dir, f.Limits)
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,7 @@ import (
 // shrinkRunsMax bounds --runs.
 const shrinkRunsMax = 1_000_000
 
+// Shrink returns the command "senkei shrink".
 func Shrink() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
@@ -163,7 +164,8 @@ func (f *replayFlags) printShrunkLive(cmd *cobra.Command, s *replay.Session, r s
 
 	switch {
 	case r.Best == nil && r.Stopped == "":
-		terminal.PrintLine(terminal.AsCode(f.out), "%s To see how often the whole run fails: %s", r.ExplainNone(), cmdline.Senkei("replay", original))
+		terminal.PrintLine(terminal.AsCode(f.out), "%s To see how often the whole run fails: %s",
+			r.ExplainNone(), cmdline.Senkei("replay", original))
 	case r.Best == nil:
 		terminal.PrintLine(terminal.AsCode(f.out), "%s To go on: %s", r.ExplainNone(), f.shrinkCommandLine(original))
 	case r.Stopped != simulation.Interrupted:

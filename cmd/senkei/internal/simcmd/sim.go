@@ -53,6 +53,7 @@ type Flags struct {
 	schedule *runsetup.ScheduleText // of state machines; see loadSchedule
 }
 
+// Sim returns the command "senkei sim".
 func Sim() *cobra.Command {
 	f := Flags{}
 	cmd := &cobra.Command{
@@ -235,6 +236,7 @@ func (f *Flags) seedRange(cmd *cobra.Command) (sweep.Range, error) {
 	return ParseSeeds(f.Seeds)
 }
 
+// ParseSeeds parses a value of --seeds, such as 7 or 1-10000.
 func ParseSeeds(text string) (sweep.Range, error) {
 	first, last, ok := harness.ParseSeeds(text)
 	if !ok || last-first >= seedsMax {

@@ -81,7 +81,8 @@ func addSkippedSeeds(v *verdict.Text, t *sweep.Totals, all sweep.Range) {
 // followSweep returns the totals of a new sweep, and shows their progress until stop is called.
 func (f *Flags) followSweep(errs io.Writer, all sweep.Range) (_ *sweep.Totals, stop func()) {
 	t := f.Config().NewTotals(all)
-	return t, terminal.NewStatusLine(errs).Follow(10*time.Second, func(ended bool) string { return sweepProgressText(t, f.budget, ended) })
+	text := func(ended bool) string { return sweepProgressText(t, f.budget, ended) }
+	return t, terminal.NewStatusLine(errs).Follow(10*time.Second, text)
 }
 
 const barWidth = 20 // so that the line fits 60 columns
@@ -202,7 +203,7 @@ func AddCoverage(v *verdict.Text, missing []marks.Mark) {
 	v.Add(verdict.RankVerbose, "%s", text)
 }
 
-// JUnitCase returns a test case for the verdict of "senkei sim", with report as its details.
+// junitCase returns a test case for the verdict of "senkei sim", with report as its details.
 func (f *Flags) junitCase(t *tally.Tally, report string) junit.Case {
 	name := f.Workload + ", " + f.faultSource()
 	return t.Case(cmp.Or(f.UserNode.Command, f.System, systems.Reference), name, report)

@@ -38,10 +38,12 @@ type RunProgress struct {
 	awaited    string // last phase for which "still waiting" was printed
 }
 
+// NewRunProgress returns the display for a run of the planned length.
 func NewRunProgress(out io.Writer, planned time.Duration) *RunProgress {
 	return &RunProgress{StatusLine: NewStatusLine(out), planned: planned}
 }
 
+// Show updates the display from a snapshot of the run.
 func (p *RunProgress) Show(s harness.Snapshot) {
 	for _, fault := range s.Injected {
 		p.PrintPermanent(fmt.Sprintf("%8.1f s  %s", fault.Start.Seconds(), textfmt.Truncate(fault.Text, SentenceRunes)))
@@ -181,6 +183,7 @@ func TimeLeft(ctx context.Context) time.Duration {
 	return max(time.Until(end), 0)
 }
 
+// CheckProgressText formats the progress line of a check. left is the time until its limit.
 func CheckProgressText(p harness.Progress, left time.Duration) string {
 	doing := fmt.Sprintf("read %s", formatBytes(float64(p.Read)))
 	switch {

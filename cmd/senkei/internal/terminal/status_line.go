@@ -18,6 +18,7 @@ type StatusLine struct {
 	drawn bool
 }
 
+// NewStatusLine returns a status line that writes to out.
 func NewStatusLine(out io.Writer) *StatusLine {
 	return &StatusLine{out: WithoutEscaping(out), Width: Width(out)}
 }

@@ -12,7 +12,7 @@ import (
 	"senkei/internal/check/tally"
 )
 
-// This file shows the groups of a tally, as text, as JUnit cases and as JSON.
+// This file shows the groups of a tally: the runs that failed with the same signature.
 
 // KnownWord replaces VALID if runs failed, but only in known ways.
 const KnownWord = "ONLY KNOWN FAILURES"

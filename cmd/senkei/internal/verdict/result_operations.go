@@ -264,6 +264,7 @@ func describeEvents(r harness.Result) string {
 	return text
 }
 
+// FormatFaultCounts lists how often each kind of fault happened.
 func FormatFaultCounts(counts map[string]int) string {
 	return textfmt.JoinNames(slices.Sorted(maps.Keys(counts)), func(kind string) string {
 		return fmt.Sprintf("%d %s", counts[kind], kind)

@@ -17,14 +17,14 @@ import (
 
 // OfTally starts the verdict on the runs of t. summary names the work and counts its runs.
 func OfTally(t *tally.Tally, summary string) *Text {
-	verdict := t.Verdict()
-	if verdict.Status == checker.Valid && t.Total().Known > 0 {
-		return New(verdict.Status, KnownWord, summary)
+	overall := t.Verdict()
+	if overall.Status == checker.Valid && t.Total().Known > 0 {
+		return New(overall.Status, KnownWord, summary)
 	}
-	if verdict.Status != checker.Unknown {
-		return New(verdict.Status, Word(verdict.Status), summary)
+	if overall.Status != checker.Unknown {
+		return New(overall.Status, Word(overall.Status), summary)
 	}
-	v := New(verdict.Status, Word(verdict.Status), verdict.Reason)
+	v := New(overall.Status, Word(overall.Status), overall.Reason)
 	v.Add(RankEssential, "%s", textfmt.Capitalize(summary))
 	return v
 }
@@ -124,17 +124,9 @@ func (v *Text) addExample(e ExampleRun) {
 	v.addWhy(r)
 }
 
+// AddRemedy adds the advice of [runcommand.SearchRemedy] for r, if there is any.
 func (v *Text) AddRemedy(r harness.Result) {
 	if remedy := runcommand.SearchRemedy(r); remedy != "" {
 		v.Add(RankEssential, "  %s", remedy)
 	}
-}
-
-// JoinFirstNames lists the names of the first ten elements, and counts the others.
-func JoinFirstNames[T any](all []T, name func(T) string) string {
-	names := make([]string, len(all))
-	for i, element := range all {
-		names[i] = name(element)
-	}
-	return textfmt.JoinFirst(names, 10)
 }

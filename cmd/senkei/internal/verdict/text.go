@@ -68,6 +68,7 @@ func New(status checker.Status, word, summary string) *Text {
 	return v
 }
 
+// Word returns VALID, INVALID or UNKNOWN.
 func Word(s checker.Status) string { return strings.ToUpper(s.String()) }
 
 // Add appends a paragraph. Its arguments may be untrusted.
