@@ -13,7 +13,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 )
 
-// This file tests --budget and --schedule for state machines. virtual_focus_test.go tests them for a Go store.
+// This file tests --budget and --schedule for state machines. virtual_flags_test.go tests them for a Go store.
 
 func TestABudgetEndsASweepAndNamesTheNextSeed(t *testing.T) {
 	for seeds, advice := range map[string]string{"": "To go on with other seeds", "--seeds=1-90000000": "Time ran out"} {

@@ -10,7 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/cmd/senkei/internal/cli"
+	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
@@ -142,4 +144,94 @@ func TestNoteOnAFileIsInEveryRendering(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAVerdictSaysWhoChecked(t *testing.T) {
+	store := t.TempDir()
+	latest := filepath.Join(store, "latest")
+	run := []string{
+		"run", "--runtime=sim", "--time=2s", "--clients=4", "--keys=2", "--ops-per-key=10000", "--nemesis=none", "--seed=1",
+		"--results", store,
+	}
+	verdictOf := func(args ...string) string {
+		code, out, errs := senkei(args...)
+		require.Zero(t, code, "%s%s", out, errs)
+		return out[strings.Index(out, "VALID"):]
+	}
+
+	const agreed = "VALID: the history is linearizable; Porcupine and Senkei's checker agree on both keys\n"
+	text := verdictOf(run...)
+	require.True(t, strings.HasPrefix(text, agreed), text)
+	require.LessOrEqual(t, strings.Count(text, "\n"), verdict.ValidLinesMax)
+	require.Contains(t, verdictOf("view", latest), agreed)
+	require.Contains(t, verdictOf("check", latest), agreed)
+
+	require.Contains(t, verdictOf("check", latest, "--algorithm=frontier"), "Senkei's checker (frontier) agree on both keys")
+	require.Contains(t, verdictOf("check", latest, "--algorithm=porcupine"), "Porcupine alone decided both keys")
+	require.Contains(t, verdictOf(append(run, "--algorithm=porcupine")...), "Porcupine alone decided both keys")
+	require.Contains(t, verdictOf("check", filepath.Join(latest, "history.jsonl"), "--algorithm=porcupine"),
+		"checked by Porcupine alone")
+
+	_, out, _ := senkei("check", latest, "--json")
+	var result struct{ Porcupine harness.SecondOpinion }
+	require.NoError(t, json.Unmarshal([]byte(out), &result))
+	require.Equal(t, 2, result.Porcupine.Accepted)
+
+	// This algorithm can only find violations, and Porcupine does not stand in for it.
+	code, _, _ := senkei("check", latest, "--algorithm=windows")
+	require.Equal(t, checker.Unknown.ExitCode(), code)
+}
+
+func TestAVerdictClaimsNoAlgorithmThatDidNotRun(t *testing.T) {
+	out := requireExit(t, 0, "run", "--runtime=sim", "--workload=txn-append", "--time=2s", "--nemesis=none", "--seed=1",
+		"--algorithm=porcupine", "--results", t.TempDir())
+	require.NotContains(t, out, "Porcupine")
+}
+
+func TestARunRefusesAnUnknownAlgorithmBeforeItStarts(t *testing.T) {
+	store := filepath.Join(t.TempDir(), "store")
+	code, _, errs := senkei("run", "--algorithm=knossos", "--results", store)
+
+	require.Equal(t, 254, code)
+	require.Contains(t, errs, `--algorithm "knossos": choose one of direct`)
+	require.NoDirExists(t, store)
+}
+
+func TestOutputNeverOverwritesAnInput(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, content := range map[string]string{"h.jsonl": stale, "notes": "precious"} {
+		require.NoError(t, os.WriteFile(name, []byte(content), 0o644))
+	}
+	require.NoError(t, os.Link("h.jsonl", "hard"))
+	require.NoError(t, os.Symlink("h.jsonl", "soft"))
+	s := newTranscript(t)
+	for _, command := range [][]string{
+		{"check", "h.jsonl", "--certificate"}, {"convert", "h.jsonl", "--to", "edn", "-o"},
+	} {
+		for _, out := range []string{"h.jsonl", filepath.Join(".", "h.jsonl"), "hard", "soft", "notes", "."} {
+			s.senkei(cli.ExitUsage, append(command, out)...)
+		}
+		s.senkei(cli.ExitDiskFull, append(command, "/dev/full")...)
+	}
+	history, err := os.ReadFile("h.jsonl")
+	require.NoError(t, err)
+	require.Equal(t, stale, string(history))
+}
+
+func TestConvertIsAtomic(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("h.jsonl", []byte(stale), 0o644))
+	code, _, stderr := senkei("convert", "h.jsonl", "--to", "edn", "-o", "h.edn")
+	require.Zero(t, code, stderr)
+	_, stdout, _ := senkei("convert", "h.jsonl", "--to", "edn")
+	written, err := os.ReadFile("h.edn")
+	require.NoError(t, err)
+	require.Equal(t, stdout, string(written))
+	code, stdout, stderr = senkei("convert", "h.jsonl", "--to", "porcupine-etcd", "-o", "h.log")
+	require.Equal(t, cli.ExitUsage, code, stderr)
+	require.Empty(t, stdout)
+	require.NoFileExists(t, "h.log")
+	code, stdout, _ = senkei("convert", "h.jsonl", "--to", "porcupine-etcd")
+	require.Equal(t, cli.ExitUsage, code)
+	require.Empty(t, stdout)
 }
