@@ -48,8 +48,8 @@ func checkCommand() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE",
-		Short: "Judge a history file, or a recorded run again",
-		Long: `Judge a recorded run, such as store/latest, again from its files, or judge any history file:
+		Short: "Check a history file, or a recorded run again",
+		Long: `Check a recorded run, such as store/latest, again from its files, or check any history file:
 JSON Lines, a table with a row for each operation (CSV, TSV or JSON), a Jepsen history, or a Porcupine
 log, plain or compressed with gzip or zstd. You can also name the directory of a Jepsen run, or - for
 standard input.
@@ -83,7 +83,7 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 	}
 	j.flags(cmd)
 	cmd.Flags().StringVar(&j.level, "level", "",
-		"judge transactions by this isolation `LEVEL`: "+strings.Join(isolation.LevelNames(), ", ")+
+		"check transactions against this isolation `LEVEL`: "+strings.Join(isolation.LevelNames(), ", ")+
 			" (default: all, and the exit code is that of the strongest one)")
 	cmd.Flags().StringVar(&j.certificate.Path, "certificate", "", "write a proof of the verdict to `FILE`")
 	cmd.Flags().StringVar(&j.report.Path, "report", "", "write a page with the history and its verdict to `OUT.html`")
@@ -113,9 +113,9 @@ func (f *checkFlags) flags(cmd *cobra.Command) {
 	f.CheckLimits.AddFlags(cmd)
 	f.historyFlags.flags(cmd)
 	cmd.Flags().StringVar(&f.workload, "workload", "",
-		"judge by the property of the workload `NAME` (default for a run: its own workload)")
+		"check the property of the workload `NAME` (default for a run: its own workload)")
 	cmd.Flags().StringVar(&f.model, "model", "",
-		"judge the file by the model `NAME`; senkei models lists them (default: register)")
+		"check the file against the model `NAME`; senkei models lists them (default: register)")
 	cmd.Flags().DurationVar(&f.settle, "settle", converge.DefaultSettle,
 		"for the eventual models: how long replicas may lag after the last update or fault")
 	f.AddAlgorithmFlag(cmd)

@@ -41,7 +41,7 @@ func commandGroups() []commandGroup {
 		{"Test a node of your own", []*cobra.Command{
 			maelstromcmd.Maelstrom(), maelstromcmd.Host(),
 		}},
-		{"Learn Raft with the reference node", []*cobra.Command{
+		{"Learn Raft with the reference store", []*cobra.Command{
 			coursecmd.Play(), coursecmd.Lab(), coursecmd.Explore(), nodeCommand(), composeCommand(), agentCommand(),
 		}},
 	}

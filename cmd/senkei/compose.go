@@ -18,7 +18,7 @@ func composeCommand() *cobra.Command {
 	file := harness.Output{Flag: "--output", Mark: compose.Mark}
 	cmd := &cobra.Command{
 		Use:   "compose",
-		Short: "Write a docker-compose.yml for a cluster of the reference node",
+		Short: "Write a docker-compose.yml for a cluster of the reference store",
 		Long: `Write a docker-compose.yml for nodes named node1, node2, … It belongs beside the
 Dockerfile in a checkout of Senkei; then docker compose up -d --build starts them, docker compose logs node1 -f
 follows one and docker compose down removes them.`,

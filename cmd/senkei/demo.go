@@ -17,7 +17,7 @@ import (
 func demoCommand() *cobra.Command {
 	cmd := runCommand()
 	cmd.Use = "demo"
-	cmd.Short = "Put a known bug into the reference store, and see it found"
+	cmd.Short = "Run the reference store with a built-in bug, and see it found"
 	cmd.Long = `The bug lets a leader answer reads without asking whether it still leads. The demo cuts the
 leader off until a client reads a stale value, and exits with 1 like every run that finds a
 violation. It needs Go 1.26, which builds the faulty node.`

@@ -23,7 +23,7 @@ import (
 // This file implements the commands that print a list: workloads, systems, models and version.
 
 func workloadsCommand() *cobra.Command {
-	const short = "List the workloads: what clients do, and how it is judged"
+	const short = "List the workloads: what clients do, and how it is checked"
 	return cli.ListCommand("workloads", short, func(_ context.Context, w io.Writer) error {
 		for _, workload := range workloads.All() {
 			functions := textfmt.JoinNames(workload.Functions, func(f history.Func) string { return string(f) })
@@ -84,7 +84,7 @@ func describeObjects(s systems.System) string {
 }
 
 func modelsCommand() *cobra.Command {
-	const short = "List the models that a history file can be judged by"
+	const short = "List the models that a history file can be checked against"
 	return cli.ListCommand("models", short, func(_ context.Context, w io.Writer) error {
 		for _, m := range specs.All() {
 			also := ""

@@ -32,7 +32,7 @@ func systemCommand() *cobra.Command {
 	}
 	cmd.AddCommand(systemNewCommand(), systemCheckCommand(),
 		&cobra.Command{
-			Use: "show NAME", Short: "Print the description of a known store, as a starting point",
+			Use: "show NAME", Short: "Print the built-in description of a store, as a starting point",
 			Args: cli.UsageArgs(cobra.ExactArgs(1)),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				text, err := declared.Source(filepath.Base(args[0]))

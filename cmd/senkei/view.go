@@ -29,8 +29,8 @@ func viewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "view [RUN|FILE]",
 		Short: "Show the result of a run, by default the last one, or that of a history file",
-		Long: `Show the result of a run, or judge a history file and write its report into a temporary
-directory. Most flags say how to read and judge a file. With --markdown, FILE may also be
+		Long: `Show the result of a run, or check a history file and write its report into a temporary
+directory. Most flags say how to read and check a file. With --markdown, FILE may also be
 the --junit file of a command, such as a whole hunt.`,
 		Args: cli.UsageArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

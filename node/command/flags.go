@@ -75,7 +75,7 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&node.Advertise, "advertise", "",
 		"host:port that other nodes tell clients to reach this one (default --client-listen)")
 	set.DurationVar(&own.ElectionTimeout, "election-timeout", replica.DefaultElectionTimeout,
-		"silence of the leader after which a node campaigns, at least; each wait is drawn between this and twice this")
+		"silence of the leader after which a node campaigns, at least; each wait is chosen between this and twice this")
 	set.DurationVar(&own.HeartbeatInterval, "heartbeat", replica.DefaultHeartbeatInterval,
 		"interval between two signs of life of the leader")
 	set.DurationVar(&own.RequestTimeout, "request-timeout", replica.DefaultRequestTimeout,

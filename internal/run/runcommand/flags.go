@@ -49,24 +49,24 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 	flags.StringVar(&o.Isolation, "isolation", "",
 		"isolation that transactions request, such as repeatable-read (default: the first in its description)")
 	flags.StringVar((*string)(&o.Level), "level", "",
-		"judge transactions by this isolation `LEVEL`: "+
+		"check transactions against this isolation `LEVEL`: "+
 			textfmt.JoinNames(isolation.Levels, func(l isolation.Level) string {
 				return string(l)
 			})+" (default: what the store promises, or strict-serializable)")
 	flags.StringSliceVar(&o.Nemesis, "nemesis", []string{"kill", "pause", "partition"},
-		"`KINDS` of faults that senkei faults lists, or none; without this flag, a run of 15s or more plays "+
+		"`KINDS` of faults that senkei faults lists, or none; without this flag, a run of 15s or more includes "+
 			"scenes of these kinds, and a single node gets no partition")
 	flags.StringVar(&o.Profile, "profile", "",
-		"draw the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
+		"choose the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
 			"; or from a scene that senkei faults lists")
 	AddSkipFlag(flags, o)
 	AddDiskFlag(flags, &o.Disk)
 	flags.StringVar(&o.ScheduleFile, "schedule", "",
-		"a YAML `FILE` that says which fault happens when, instead of drawing it from the seed")
+		"a YAML `FILE` that says which fault happens when, instead of letting the seed choose")
 	flags.StringArrayVar(&o.NodeArgs, "node-arg", nil,
 		"a flag for every node, such as --node-arg=--snapshot-margin=100; may be given several times")
 	flags.StringVar(&o.Bug, "bug", "",
-		"build the node with the known bug `NAME` (see senkei bugs), and choose the other settings so that it shows")
+		"run the reference store with the built-in bug `NAME` (see senkei bugs), and choose the other settings so that it shows")
 	flags.Uint64Var(&o.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
 	flags.BoolVar(&o.Compress, "compress", false,
 		"compress the history with zstd; if Senkei crashes, the last second of it is lost")

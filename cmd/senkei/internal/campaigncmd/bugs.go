@@ -22,7 +22,7 @@ import (
 
 // Bugs returns the command "senkei bugs".
 func Bugs() *cobra.Command {
-	const short = "List the known bugs that can be built into the node"
+	const short = "List the built-in bugs of the reference store"
 	cmd := cli.ListCommand("bugs", short, func(_ context.Context, w io.Writer) error {
 		all, err := bugs.All()
 		if err != nil {

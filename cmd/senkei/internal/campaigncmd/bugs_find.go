@@ -72,11 +72,11 @@ is not found by the check that the catalogue names.`,
 	flags.IntVar(&f.jobs, "jobs", runtime.NumCPU(), "how many processes share the work")
 	flags.BoolVar(&f.directed, "directed", false, "try the directed plans alone")
 	flags.StringVar(&f.write, "report", "",
-		"write the findings as a Markdown page to this `FILE`, with its pictures in a folder beside it")
+		"write the results as a Markdown page to this `FILE`, with its pictures in a folder beside it")
 	flags.StringVar(&f.plans, "plans", "",
 		"if a directed plan does not show its bug, search for a new one and write it to this `FOLDER`")
 	flags.StringVar(&f.corpus, "corpus", "",
-		"draw half of the plans from those in this `FOLDER`, which senkei sim --corpus fills")
+		"choose half of the plans from those in this `FOLDER`, which senkei sim --corpus fills")
 	flags.StringVar(&f.results, "results", "", "keep the results in this `FILE`, and skip the bugs that it already has")
 	flags.DurationVar(&f.shrink, "shrink", time.Minute, "how long to look for each such plan")
 	flags.BoolVar(&f.worker, "worker", false, "look for one bug in this process, and print the result as JSON")

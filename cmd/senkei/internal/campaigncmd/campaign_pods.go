@@ -32,7 +32,7 @@ func (f *podFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.cpu, "pod-cpu", "1", "how many processors a pod gets")
 	flags.StringVar(&f.memory, "pod-memory", "1Gi", "how much memory a pod gets")
 	flags.StringVar(&f.claim, "claim", "",
-		"a volume claim that keeps runs with findings and their reports; without one they are deleted with their pods")
+		"a volume claim that keeps failed runs and their reports; without one they are deleted with their pods")
 }
 
 func campaignManifestCommand() *cobra.Command {

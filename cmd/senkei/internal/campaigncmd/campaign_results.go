@@ -59,7 +59,7 @@ something is unknown or missing, or the canary was not found.`,
 func campaignShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "show RESULT [EARLIER...]",
-		Short: "Summarize a result, and list the findings that are new, known, gone or back since EARLIER ones",
+		Short: "Summarize a result, and list the failures that are new, known, gone or back since EARLIER ones",
 		Args:  cli.UsageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			now, err := campaignrunner.ReadResult(args[0])

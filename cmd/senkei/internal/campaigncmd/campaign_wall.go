@@ -23,9 +23,9 @@ func campaignWallCommand() *cobra.Command {
 	var out, address string
 	cmd := &cobra.Command{
 		Use:   "wall RESULT...",
-		Short: "Write a page that shows the findings of any number of results over time",
-		Long: `Write the results of any campaigns as one self-contained page. It shows new and known findings with
-their shrunk plans, whether the canary was found, runs and processor time by week, how soon planted
+		Short: "Write a page that shows the failures of any number of results over time",
+		Long: `Write the results of any campaigns as one self-contained page. It shows new and known failures with
+their shrunk plans, whether the canary was found, runs and processor time by week, how soon built-in
 bugs were found, and which coverage marks were never reached. If a RESULT is a folder, all its .json
 files are read.`,
 		Args: cli.UsageArgs(cobra.MinimumNArgs(1)),

@@ -47,7 +47,7 @@ The exit code is 255 if Senkei failed in a run, or 253 if the disk was full; els
 		"`NAME` of the matrix's folder in --results (default: from FILE, or matrix)")
 	flags.StringSliceVar(&f.matrix.Systems, "system", nil, "the stores under test: "+systems.Choices())
 	flags.StringSliceVar(&f.matrix.Bugs, "bug", nil,
-		"bugs to build into Senkei's own node, one per run: those that senkei bugs lists, or all")
+		"bugs to build into the reference store, one per run: those that senkei bugs lists, or all")
 	flags.StringSliceVar(&f.matrix.Workloads, "workload", nil, "what clients do: those that senkei workloads lists")
 	flags.StringArrayVar(&f.matrix.Faults, "nemesis", nil,
 		"`KINDS` of faults of a run, joined by commas, or a profile of senkei run, or none; may be given several times")

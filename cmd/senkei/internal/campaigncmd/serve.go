@@ -15,7 +15,7 @@ func Serve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Show all runs in a browser, also running ones",
-		Long: `Serve pages about the runs: a searchable list of all, each run with its report and files, live while it
+		Long: `Serve pages about the runs: a searchable list of all, each run with its report and files, updated while it
 is running, and two runs side by side. The pages change nothing, and only this machine can open them.`,
 		Args: cli.UsageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

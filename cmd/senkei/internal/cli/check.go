@@ -37,9 +37,9 @@ type CheckLimits struct {
 func (l *CheckLimits) AddFlags(cmd *cobra.Command) {
 	*l = DefaultLimits()
 	cmd.Flags().DurationVar(&l.Time, "check-time", l.Time,
-		"time limit for judging the history; beyond it the verdict is unknown")
+		"time limit for checking the history; beyond it the verdict is unknown")
 	cmd.Flags().Int64Var(&l.memory, "memory", l.memory,
-		"memory limit for judging the history, in MiB, not counting the history itself; "+
+		"memory limit for checking the history, in MiB, not counting the history itself; "+
 			"beyond it the verdict is unknown")
 }
 

@@ -26,7 +26,7 @@ import (
 // Lab returns "senkei lab". A lab is an exercise in which the user rewrites some functions of the reference
 // node, in a working copy of the source tree. Package labs defines the exercises.
 func Lab() *cobra.Command {
-	const short = "Write a part of the node yourself, and have it judged"
+	const short = "Write a part of the node yourself, and have it checked"
 	cmd := cli.ListCommand("lab", short, func(_ context.Context, w io.Writer) error {
 		all, err := labs.All()
 		for _, lab := range all {
@@ -35,7 +35,7 @@ func Lab() *cobra.Command {
 		return err
 	})
 	cmd.Long = `List the labs. In each you rewrite a part of the node: start copies the source tree without the
-bodies of some functions, and check judges what you write.`
+bodies of some functions, and check tests what you write.`
 	cmd.AddCommand(labStartCommand(), labCheckCommand(), labHintCommand(), labSolveCommand())
 	return cmd
 }
@@ -114,8 +114,8 @@ func labCheckCommand() *cobra.Command {
 	var nodes bool
 	cmd := &cobra.Command{
 		Use:   "check DIR",
-		Short: "Judge your code: rule by rule, then in simulated clusters",
-		Long: `Judge your code. It must compile and follow the rules of the paper; check stops at the first rule
+		Short: "Check your code: rule by rule, then in simulated clusters",
+		Long: `Check your code. It must compile and follow the rules of the paper; check stops at the first rule
 that is broken. Then simulated clusters run your code with different faults for each seed. The first
 failure is shrunk and can be opened in the player.`,
 		Args: cli.UsageArgs(cobra.ExactArgs(1)),

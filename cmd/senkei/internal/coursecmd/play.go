@@ -57,7 +57,7 @@ writes. If there is none, or it lacks the bug that you ask for, one is built fro
 			return servePlayer(cmd, listen, bug, saved, player.PageHandler(text))
 		},
 	}
-	cmd.Flags().StringVar(&bug, "bug", "", "build the known bug `NAME` into the node; senkei bugs lists them")
+	cmd.Flags().StringVar(&bug, "bug", "", "give the nodes the built-in bug `NAME`; senkei bugs lists them")
 	cmd.Flags().StringVar(&node, "node", "",
 		"run nodes of your own: `COMMAND` starts a program that reads events and answers them")
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0",

@@ -18,7 +18,7 @@ type example struct{ Command, comment string }
 var Introductions = map[string]introduction{
 	"": {
 		Examples: []example{
-			{"senkei demo", "see a known bug found"},
+			{"senkei demo", "see a built-in bug found"},
 			{"senkei run --time 20s", "test the reference store under random faults"},
 			{"senkei system new", "describe your own store in system.yaml"},
 			{"senkei hunt system.yaml", "attack it until it breaks a promise"},
@@ -38,7 +38,7 @@ var Introductions = map[string]introduction{
 			{"senkei run --time 20s", "the reference store, under random faults"},
 			{"senkei run mystore.yaml --nemesis kill,pause", "your store, under these kinds of fault"},
 			{"senkei run etcd --schedule failover.yaml", "your own faults; see senkei help schedules"},
-			{"senkei run --schedule failover.yaml --dry-run", "only print the planned faults"},
+			{"senkei run --schedule failover.yaml --dry-run", "only print the schedule of faults"},
 		},
 		flags: "time schedule dry-run nemesis workload nodes runtime seed",
 		Page:  "running",
@@ -57,7 +57,7 @@ var Introductions = map[string]introduction{
 		Examples: []example{
 			{"senkei sim mystore.yaml", "your Go store, unchanged, on 100 seeds"},
 			{"senkei sim kv.yaml --schedule s.yaml --budget 10m", "one schedule, many seeds"},
-			{"senkei sim --seeds 1-10000 --fail-fast", "the reference node"},
+			{"senkei sim --seeds 1-10000 --fail-fast", "the reference store"},
 			{"senkei sim --node ./mynode --profile elect", "a node of your own, in any language"},
 		},
 		flags: "seeds budget fail-fast schedule workload jobs",

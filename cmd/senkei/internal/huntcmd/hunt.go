@@ -34,12 +34,12 @@ func Hunt() *cobra.Command {
 	var f huntFlags
 	cmd := &cobra.Command{
 		Use:   "hunt",
-		Short: "Play every attack that a store allows, until one finds a violation",
+		Short: "Run every attack that a store allows, until one finds a violation",
 		RunE:  func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	flags := cmd.Flags()
 	runcommand.AddSystemFlags(flags, &f.Options)
-	flags.DurationVar((*time.Duration)(&f.Time), "budget", 5*time.Minute, "how long to hunt, 30s or more; the last run is played to its end")
+	flags.DurationVar((*time.Duration)(&f.Time), "budget", 5*time.Minute, "how long to hunt, 30s or more; the last run continues to its end")
 	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
 	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9; without it, the description's own number, and also 1")
 	flags.StringVar(&f.Workload, "workload", "", "use only the workload `NAME` (default: all that the store supports)")
@@ -47,7 +47,7 @@ func Hunt() *cobra.Command {
 		"isolation that transactions request, such as repeatable-read (default: the first in its description)")
 	flags.StringArrayVar(&f.NodeArgs, "node-arg", nil,
 		"a flag for every node of the reference store; may be given several times")
-	flags.StringVar(&f.Bug, "bug", "", "build the reference node with the known bug `NAME`; the hunt gets no hint of it")
+	flags.StringVar(&f.Bug, "bug", "", "run the reference store with the built-in bug `NAME`; the hunt gets no hint of it")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each symptom")
 	runcommand.AddSkipFlag(flags, &f.Options)

@@ -68,7 +68,7 @@ func maelstromTestCommand() *cobra.Command {
 	var f maelstromFlags
 	cmd := &cobra.Command{
 		Use:   "test -w WORKLOAD --bin PROGRAM [-- ARGUMENT...]",
-		Short: "Start some copies of a program, send them requests, and judge their answers",
+		Short: "Start some copies of a program, send them requests, and check their answers",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			t, settings, err := f.resolve(args)
 			if err != nil {

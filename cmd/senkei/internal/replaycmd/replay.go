@@ -55,7 +55,7 @@ func Replay() *cobra.Command {
 
 On real nodes, Senkei repeats what the clients and faults did, and counts how often the violation
 comes back. A simulated run repeats byte for byte if the sources are unchanged. The report of a plan,
-from a failure.json, a seed or a known bug, also has a diagram of the messages.
+from a failure.json, a seed or a built-in bug, also has a diagram of the messages.
 
 One pass proves no fix. Run --seeds before the fix, to measure how often the failure's scenario
 fails, and again after it.`,

@@ -58,26 +58,26 @@ func Sim() *cobra.Command {
 	f := Flags{}
 	cmd := &cobra.Command{
 		Use:   "sim",
-		Short: "Run many simulated clusters, one for each seed, and judge them",
+		Short: "Run many simulated clusters, one for each seed, and check them",
 		Long: `The seed and the profile decide the cluster, what its clients do, and which faults happen. With
 SYSTEM the nodes are the unchanged Go programs that its description names, and Go must be installed.
 The profiles are then those of senkei run, and the default is mixed.
 
-Without SYSTEM the nodes are the state machines of the reference node, and the profiles are
+Without SYSTEM the nodes are the state machines of the reference store, and the profiles are
 
 ` + profileList(simulation.Profiles()) + `
 With --node COMMAND the nodes are a program of yours, in any language ("senkei help simulate-node"). For one
 that becomes Raft there are profiles to pass one after the other:
 
 ` + profileList(simulation.Stages()) + `
-With --corpus DIR the campaign learns. Half of the seeds then change a plan from that folder: they
-move, add or remove faults near its end. At the end the campaign adds up to 10 plans that led to
+With --corpus DIR the search learns. Half of the seeds then change a plan from that folder: they
+move, add or remove faults near its end. At the end Senkei adds up to 10 plans that led to
 rare situations, which are new coverage marks, or two marks close together. The folder holds at most
 100 plans. The same seeds and folder give the same runs, whatever --jobs is, so run other seeds next.
-With --bug or --fail-fast no plans are added, nor if --budget ends the campaign.
+With --bug or --fail-fast no plans are added, nor if --budget leaves seeds out.
 
 With --budget no seed begins after that time, which starts after the build. Without --seeds, the
-seeds then go on from 1 until it is over. With --schedule every seed plays the faults of that file,
+seeds then go on from 1 until it is over. With --schedule every seed injects the faults of that file,
 and still chooses the rest. Without SYSTEM, that rest comes from the profile, by default standard.
 
 A failed run is kept, with the command that replays it. Rules have numbers; see
@@ -101,11 +101,11 @@ unknown.`,
 			"with SYSTEM, it is "+defaultVirtualSeeds)
 	flags.DurationVar(&f.budget, "budget", 0, "begin no seed after this time; without --seeds, run seeds until then")
 	flags.StringVar(&f.virtual.ScheduleFile, "schedule", "",
-		"a YAML `FILE` that says which fault happens when; each seed plays it, instead of drawing faults")
+		"a YAML `FILE` that says which fault happens when; each seed runs it, instead of choosing faults")
 	flags.IntVar(&f.Jobs, "jobs", runtime.NumCPU(), "how many processes share the work")
 	flags.BoolVar(&f.stopAtFirst, "fail-fast", false, "stop at the first seed that fails")
 	flags.StringVar(&f.corpus, "corpus", "",
-		"draw half of the plans from those in this `FOLDER`, and add the plans that reach rare situations")
+		"choose half of the plans from those in this `FOLDER`, and add the plans that reach rare situations")
 	flags.Bool("json", false, cli.GroupsJSONUsage)
 	flags.IntVar(&f.worker, "worker", -1, "run this process's share of a campaign")
 	flags.IntVar(&f.keepMax, "keep", defaultKeep, "how many failed seeds each process keeps, besides one of each symptom")
@@ -180,11 +180,11 @@ func printNotes(out io.Writer, notes []string) {
 func (f *Flags) AddCommonFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Profile, "profile", simulation.Profiles()[0].Name,
-		"draw the faults from the profile `NAME`; senkei help sim lists them, and a SYSTEM gets mixed")
+		"choose the faults from the profile `NAME`; senkei help sim lists them, and a SYSTEM gets mixed")
 	flags.StringVar(&f.Workload, "workload", "register", "what clients do: `NAME` is one that senkei workloads lists")
-	flags.StringVar(&f.Bug, "bug", "", "run the node with the known bug `NAME`; senkei bugs lists them")
+	flags.StringVar(&f.Bug, "bug", "", "run the reference store with the built-in bug `NAME`; senkei bugs lists them")
 	flags.BoolVar(&f.Blind, "blind", false,
-		"judge only by what clients see, as with real nodes, and not by the invariants")
+		"check only what clients see, as with real nodes, and not the invariants")
 	flags.Var(rulesFlag{&f.RuleClasses}, "rules",
 		"check only these `CLASSES` of rules: any of safety, liveness and design, joined by commas")
 	flags.StringVar(&f.Store, "results", checkout.ResultsDir(), "the `FOLDER` in which failed runs are kept")
