@@ -12,6 +12,9 @@ func (d Dir) WriteDiagnosis(why *diagnosis.Diagnosis) error {
 	for i, sentence := range why.Summary {
 		why.Summary[i] = mask(sentence)
 	}
+	for i, line := range why.Log {
+		why.Log[i] = mask(line)
+	}
 	maskItems(why.Places, mask)
 	for _, section := range why.Sections {
 		maskItems(section.Items, mask)

@@ -55,7 +55,7 @@ func TestLoggingKeepsTheDigest(t *testing.T) {
 	}
 }
 
-func TestWhyNamesTheDecisiveGoroutineAndTheReply(t *testing.T) {
+func TestWhyNamesTheDecisiveGoroutineAndTheCodeDuringTheRead(t *testing.T) {
 	s := newSimulator(t)
 	found := s.findRace()
 	out := s.run(0, "why", found, "--time=1h", "--verbose")
@@ -65,12 +65,12 @@ func TestWhyNamesTheDecisiveGoroutineAndTheReply(t *testing.T) {
 	require.Equal(t, "main.compact", d.Places[0].Site().Function, out)
 	require.InDelta(t, time.Second, d.At, float64(200*time.Millisecond))
 	require.Contains(t, out, "time.Sleep(time.Second)")
-	require.Regexp(t, `The reply to .* read .*\n.*\n +main.get main.go`, out)
+	require.Regexp(t, `Code that ran during .* read .*\n(.+\n)+ +main.get main.go`, out)
 	require.Contains(t, s.read(found, "report.html"), "Share of continuations that fail")
-	require.Contains(t, s.read(found, "report.html"), "Where to look")
+	require.Contains(t, s.read(found, "report.html"), "Stacks from the replay")
 	require.Contains(t, s.read(found, "bug-report.md"), "1. main.compact")
 
-	require.Contains(t, s.run(0, "why", found, "--time=1ns"), "Found nothing")
+	require.Contains(t, s.run(2, "why", found, "--time=1ns"), "the replay ran out of time")
 	require.Equal(t, d, s.diagnosis(found), "the better result stays")
 }
 
@@ -86,7 +86,7 @@ func TestWhyNamesTheWriteThatWasNotSynced(t *testing.T) {
 func TestWhyShowsTheCallThatACrashPointHeld(t *testing.T) {
 	s := newSimulator(t)
 	out := s.run(0, "why", s.failAfter("crash, call: write, count: 3", "--set=defect=forget"), "--time=1h", "--verbose")
-	require.Regexp(t, `never took effect:\n.*\n +main.\(\*store\).put .*fmt.Fprintf`, out)
+	require.Regexp(t, `never took effect.\n.*\n +main.\(\*store\).put .*fmt.Fprintf`, out)
 }
 
 func TestWhyBlamesNoSyncIfItFindsOnlyTheFault(t *testing.T) {
@@ -104,8 +104,18 @@ func TestWhyOpensWithTheHolderOfALockOnOneScreen(t *testing.T) {
 
 	out := s.run(0, "why", s.latest(), "--time=1h")
 	require.Regexp(t, `1. main.\(\*store\).put main.go:\d+  \| select \{\}\n.*\n.*has held a lock`, out)
-	require.NotContains(t, out, "Blocked at the end")
+	require.NotContains(t, out, "Waits that did not end")
 	require.LessOrEqual(t, strings.Count(out, "\n"), 28, out)
+}
+
+func TestWhyReplaysOnlyTheBeginningOfAHang(t *testing.T) {
+	s := newSimulator(t)
+	s.run(1, "run", goStore, "--runtime=sim", "--nemesis=none", "--time=3s", "--rate=50", "--seed=1",
+		"--set=defect=stuck", "--set=recover=30s")
+
+	out := s.run(0, "why", s.latest(), "--time=1h")
+	require.Regexp(t, `The replay was stopped at \d\.\d+ s`, out)
+	require.Regexp(t, `At \d\.\d+ s, .* has held a lock`, out)
 }
 
 func TestWhyDoesNotBranchARunThatDoesNotRepeat(t *testing.T) {

@@ -102,14 +102,21 @@ func (r Report) whyMarkdown() string {
 	if r.Diagnosis == nil {
 		return ""
 	}
+
+	var text string
+	if log := strings.Join(r.Diagnosis.Log, "\n"); log != "" {
+		text += "\nThe merged log when the failure showed:\n\n" + textfmt.MarkdownCodeBlock(log)
+	}
+	if places := strings.TrimSpace(r.Diagnosis.PlacesText()); places != "" {
+		text += "\nStacks from the replay:\n\n" + textfmt.MarkdownCodeBlock(places)
+	}
+
 	var sentences []string
 	for _, s := range newProse(r.Diagnosis.Summary) {
 		sentences = append(sentences, s.markdown())
 	}
-	text := "\n" + strings.Join(sentences, " ") + "\n"
-	if places := strings.TrimSpace(r.Diagnosis.PlacesText()); places != "" {
-		text += "\nWhere to look, the likeliest first:\n\n" + textfmt.MarkdownCodeBlock(places)
-	}
+	text += "\n" + strings.Join(sentences, " ") + "\n"
+
 	if details := strings.TrimSpace(r.Diagnosis.Details()); details != "" {
 		text += textfmt.MarkdownCollapsible("The store's code at that time", "\n"+textfmt.MarkdownCodeBlock(details))
 	}

@@ -31,6 +31,9 @@ type Goroutine struct {
 // WaitsForIO reports whether g is blocked on a socket or a pipe.
 func (g Goroutine) WaitsForIO() bool { return g.State == "IO wait" }
 
+// WaitsToSend reports whether g is blocked in a send on a channel, outside a select.
+func (g Goroutine) WaitsToSend() bool { return strings.HasPrefix(g.State, "chan send") }
+
 // WaitsForMutex reports whether g is blocked on a sync.Mutex or a sync.RWMutex.
 func (g Goroutine) WaitsForMutex() bool {
 	return strings.HasPrefix(g.State, "sync.Mutex.") || strings.HasPrefix(g.State, "sync.RWMutex.")

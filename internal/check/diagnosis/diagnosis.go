@@ -14,10 +14,11 @@ import (
 	"senkei/internal/base/gostack"
 )
 
-// Diagnosis says where in the store's code to look for a failure's cause, and when the failure became certain.
+// Diagnosis holds what a replay showed of a failure, and says when the failure became certain.
 type Diagnosis struct {
-	// Places holds the few places that the evidence points at most, the likeliest first. Each is in another function.
-	// See [NewPlace].
+	// Log holds the lines of the merged log from the time at which the failure showed.
+	Log []string `json:"log,omitempty"`
+	// Places holds the first few observations of Sections that are about a single stack. See [NewPlace].
 	Places []Item `json:"places,omitempty"`
 
 	Found   Finding       `json:"found"`
@@ -74,15 +75,15 @@ type Section struct {
 type Item struct {
 	Text  string `json:"text"`
 	Calls []Call `json:"calls,omitempty"` // a call tree in preorder
-	// Reasons holds the evidence against one of [Diagnosis.Places], the strongest first.
+	// Reasons holds what was observed at one of [Diagnosis.Places].
 	Reasons []string `json:"reasons,omitempty"`
 }
 
-// NewPlace returns the item for a suspect line of the store's code. Its call tree leads from the callers, of which the
-// nearest is given first, to that line.
-func NewPlace(line gostack.Frame, source string, callers []gostack.Frame, reasons []string) Item {
-	site := Call{Frame: line, Source: source}
-	place := Item{Text: site.Label(), Reasons: reasons}
+// NewPlace returns the item for an observation about a stack, which must not be empty. source is the text of the
+// innermost frame's line.
+func NewPlace(stack gostack.Stack, source, observed string) Item {
+	site, callers := Call{Frame: stack[0], Source: source}, stack[1:]
+	place := Item{Text: site.Label(), Reasons: []string{observed}}
 	for _, caller := range slices.Backward(callers) {
 		place.Calls = append(place.Calls, Call{Frame: caller, Depth: len(place.Calls)})
 	}
@@ -92,7 +93,7 @@ func NewPlace(line gostack.Frame, source string, callers []gostack.Frame, reason
 	return place
 }
 
-// Site returns the last call of the tree, which for a place is the suspect line.
+// Site returns the last call of the tree, which for a place is the innermost frame.
 func (item Item) Site() Call {
 	if len(item.Calls) == 0 {
 		return Call{}
@@ -100,18 +101,18 @@ func (item Item) Site() Call {
 	return item.Calls[len(item.Calls)-1]
 }
 
-// CalledBy returns a phrase such as "called by main.put main.go:78, main.serve main.go:98" for a place, or "" if it has
-// no callers.
-func (item Item) CalledBy() string {
-	if len(item.Calls) < 2 {
-		return ""
-	}
+// CalledBy returns lines such as "called by main.put main.go:78, main.serve main.go:98" for a place.
+func (item Item) CalledBy() (lines []string) {
+	const callersPerLine = 2
 
 	var labels []string
-	for _, caller := range slices.Backward(item.Calls[:len(item.Calls)-1]) {
+	for _, caller := range slices.Backward(item.Calls[:max(0, len(item.Calls)-1)]) {
 		labels = append(labels, Call{Frame: caller.Frame}.Label())
 	}
-	return "called by " + strings.Join(labels, ", ")
+	for chunk := range slices.Chunk(labels, callersPerLine) {
+		lines = append(lines, "called by "+strings.Join(chunk, ", "))
+	}
+	return lines
 }
 
 // Call is a node of a call tree.
@@ -137,7 +138,7 @@ func (d Diagnosis) PlacesText() string {
 		}
 		text.WriteString("\n")
 
-		if callers := p.CalledBy(); callers != "" {
+		for _, callers := range p.CalledBy() {
 			fmt.Fprintf(&text, "   %s\n", callers)
 		}
 		for _, reason := range p.Reasons {
@@ -169,16 +170,12 @@ func (d Diagnosis) Details() string {
 	return text.String()
 }
 
-// Brief returns d with only its places, their folders and so many sentences of its summary. The places after the first
-// keep only their strongest clue.
+// Brief returns d with only its log, its places, their folders and so many sentences of its summary.
 func (d Diagnosis) Brief(sentences int) Diagnosis {
-	brief := Diagnosis{Summary: d.Summary[:min(len(d.Summary), sentences)], Folders: map[string]string{}, Runs: d.Runs}
-	for i, p := range d.Places {
-		if i > 0 {
-			p.Reasons = p.Reasons[:min(len(p.Reasons), 1)]
-		}
-		brief.Places = append(brief.Places, p)
-
+	brief := Diagnosis{
+		Log: d.Log, Places: d.Places, Summary: d.Summary[:min(len(d.Summary), sentences)], Folders: map[string]string{}, Runs: d.Runs,
+	}
+	for _, p := range d.Places {
 		if dir := path.Dir(p.Site().File); d.Folders[dir] != "" {
 			brief.Folders[dir] = d.Folders[dir]
 		}

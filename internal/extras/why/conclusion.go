@@ -57,6 +57,10 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Shares: shares}
 	say := func(format string, args ...any) { d.Summary = append(d.Summary, fmt.Sprintf(format, args...)) }
 
+	if end := in.replayEnd(); end < in.end() {
+		say("The replay was stopped at %s of the run's %s.", facts.Seconds(end), facts.Seconds(in.end()))
+	}
+
 	advice := "Raise --budget, or shrink the run first."
 	switch {
 	case in.isInterrupted:
@@ -171,7 +175,6 @@ func namePeriod(earlier, later diagnosis.Share) string {
 // describeDecisiveStep returns the kind of that step, and a clause such as "as goroutine 7 of n2 ran main.compact".
 func (in *investigation) describeDecisiveStep() (diagnosis.Finding, string) {
 	events := in.events(func(e trace.Event) bool { return e.Step == in.after.Step })
-	events = slices.DeleteFunc(events, func(e trace.Event) bool { return e.Kind == trace.Request })
 	for _, e := range events {
 		if faults := in.faultsAt(e.At); faults != "" && (e.Kind == trace.FaultDue || e.Kind == trace.Kill) {
 			return diagnosis.Fault, "with " + faults
@@ -253,16 +256,16 @@ func (in *investigation) faultsBegun() []history.Span {
 	return slices.DeleteFunc(slices.Clone(in.faults), func(f history.Span) bool { return f.Start > in.moment() })
 }
 
-func (in *investigation) faultSection() diagnosis.Section {
-	section := diagnosis.Section{Title: "The latest faults until then"}
+func (in *investigation) faultEvidence() evidence {
+	ev := evidence{title: "The latest faults until " + facts.Seconds(in.moment())}
 	faults := in.faultsBegun()
 	for i, f := range faults {
-		if in.hasMoment() && (i >= len(faults)-faultsShown || f.End >= in.moment()) {
+		if i >= len(faults)-faultsShown || f.End >= in.moment() {
 			text := fmt.Sprintf("%s to %s: %s", facts.Seconds(f.Start), facts.Seconds(f.End), f.Text)
-			section.Items = append(section.Items, diagnosis.Item{Text: text})
+			ev.observations = append(ev.observations, observation{text: text})
 		}
 	}
-	return section
+	return ev
 }
 
 func goroutineName(e trace.Event) string {

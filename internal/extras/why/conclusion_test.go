@@ -9,15 +9,16 @@ import (
 
 	"senkei/internal/base/gostack"
 	"senkei/internal/check/diagnosis"
+	"senkei/internal/check/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/trace"
 )
 
 // decideAt returns a scene whose search has ended at a step of the given host, with these counts on either side.
-func decideAt(t *testing.T, host string, before, after diagnosis.Share) *scene {
-	s := newScene(t)
+func decideAt(host string, before, after diagnosis.Share) *scene {
+	s := newScene()
 	s.failure = experiment.NewTarget(nil, nil).MovedTo(panicked)
-	stack := s.stack("running", "appendSaves")
+	stack := s.stack("running", "append")
 	e := s.add(trace.Event{Kind: trace.Pass, Node: host, Process: 1, At: time.Second, Goroutine: 7, Stack: stack})
 	s.setTrace(s.written)
 
@@ -45,8 +46,8 @@ func TestAStepIsDecisiveOnlyBeyondChance(t *testing.T) {
 		{diagnosis.Share{Failed: 12, Passed: 12}, all, true},
 		{diagnosis.Share{Passed: 4}, all, true},
 	} {
-		s := decideAt(t, "n1", c.before, c.after)
-		require.Equal(t, c.isDecisive, len(s.runningEvidence().clues) > 0, c)
+		s := decideAt("n1", c.before, c.after)
+		require.Equal(t, c.isDecisive, len(s.runningEvidence().observations) > 0, c)
 		require.Equal(t, c.isDecisive, strings.Contains(s.summary(), "became certain"), c)
 		require.Equal(t, !c.isDecisive, strings.Contains(s.summary(), "may be chance"), c)
 	}
@@ -55,17 +56,17 @@ func TestAStepIsDecisiveOnlyBeyondChance(t *testing.T) {
 func TestAFailureDoesNotBecomeCertainIfNothingPassedBefore(t *testing.T) {
 	all := diagnosis.Share{Failed: finalFailures}
 
-	summary := decideAt(t, "n1", diagnosis.Share{Other: 8}, all).summary()
+	summary := decideAt("n1", diagnosis.Share{Other: 8}, all).summary()
 	require.NotContains(t, summary, "certain")
 	require.Contains(t, summary, "No continuation passed from the earlier step: 8 of 8 had another failure")
 
-	summary = decideAt(t, "n1", diagnosis.Share{Passed: 3, Other: 5}, all).summary()
+	summary = decideAt("n1", diagnosis.Share{Passed: 3, Other: 5}, all).summary()
 	require.Contains(t, summary, "certain")
 	require.NotContains(t, summary, "No continuation passed")
 }
 
 func TestStepsOfOneMillisecondAreToldApart(t *testing.T) {
-	s := decideAt(t, "n1", diagnosis.Share{Passed: 4}, diagnosis.Share{Failed: 10, Other: 5})
+	s := decideAt("n1", diagnosis.Share{Passed: 4}, diagnosis.Share{Failed: 10, Other: 5})
 	s.isExact = false
 	s.after.Step += 2
 	s.after.At += time.Microsecond
@@ -79,11 +80,11 @@ func TestStepsOfOneMillisecondAreToldApart(t *testing.T) {
 	require.Contains(t, s.summary(), "between 1.000 s and 1.001 s")
 }
 
-func TestADecisiveStepOfAClientProgramGivesNoClue(t *testing.T) {
-	s := decideAt(t, trace.ClientHost, diagnosis.Share{Passed: 8}, diagnosis.Share{Failed: finalFailures})
+func TestADecisiveStepOfAClientProgramIsNoPlace(t *testing.T) {
+	s := decideAt(trace.ClientHost, diagnosis.Share{Passed: 8}, diagnosis.Share{Failed: finalFailures})
 	ev := s.runningEvidence()
-	require.NotEmpty(t, ev.Items)
-	require.Empty(t, ev.clues)
+	require.NotEmpty(t, ev.observations)
+	require.Empty(t, ev.observations[0].site)
 }
 
 func TestADeathInFatalfIsThatOfItsCaller(t *testing.T) {
@@ -92,4 +93,18 @@ func TestADeathInFatalfIsThatOfItsCaller(t *testing.T) {
 
 	stack[1].Function = "main.fatalities"
 	require.Equal(t, stack, trimFatalLogger(stack))
+}
+
+func TestAFewFailuresOfAnUnfinishedSearchAreNoMoment(t *testing.T) {
+	for failed, isSettled := range map[int]bool{firstFailures: false, finalFailures: true} {
+		s := newScene()
+		s.failure = experiment.NewTarget(nil, nil).MovedTo(signature.Signature{Property: signature.Linearizability})
+		s.read = readOp("n1", "1", 3*time.Second)
+		s.before = diagnosis.Share{Step: 10, At: 500 * ms, Passed: shareRuns}
+		s.after = diagnosis.Share{Step: 90, At: time.Second, Failed: failed}
+
+		d := s.conclude([]diagnosis.Share{s.before, s.after}, nil)
+		require.Equal(t, isSettled, s.moment() == s.after.At)
+		require.Equal(t, isSettled, d.Found == diagnosis.Period)
+	}
 }

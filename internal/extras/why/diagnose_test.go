@@ -125,6 +125,7 @@ func TestASlowBranchDoesNotDefeatTheBudget(t *testing.T) {
 func TestAFailureIsNotCertainIfContinuationsEndOtherwise(t *testing.T) {
 	for other, isCertain := range map[int]bool{0: true, 8: false} {
 		in := investigation{failure: experiment.NewTarget(nil, nil).MovedTo(panicked), isExact: true, code: newCode(nil)}
+		in.run = &experiment.Run{}
 		in.before = diagnosis.Share{Step: 9, Passed: 4}
 		in.after = diagnosis.Share{Step: 10, Failed: finalFailures, Other: other}
 
@@ -137,6 +138,7 @@ func TestAnInterruptedSearchDoesNotAskForMoreTime(t *testing.T) {
 	for _, shares := range [][]diagnosis.Share{nil, {{Step: 9, Passed: 1}}} {
 		for _, isInterrupted := range []bool{false, true} {
 			in := investigation{failure: experiment.NewTarget(nil, nil).MovedTo(panicked), isInterrupted: isInterrupted}
+			in.run = &experiment.Run{}
 			require.Equal(t, !isInterrupted, strings.Contains(in.conclude(shares, nil).Summary[0], "--budget"))
 		}
 	}
@@ -192,4 +194,10 @@ func TestAnUndecidedRunGetsPlacesWithoutBranches(t *testing.T) {
 	require.Empty(t, branches)
 	require.Equal(t, "main.apply", d.Places[0].Site().Function)
 	require.Contains(t, d.Summary[0], "undecided")
+}
+
+func TestAReplayThatRunsOutOfTimeIsAnError(t *testing.T) {
+	loop := &experiment.Loop{Deadline: time.Now().Add(-time.Hour)}
+	_, _, err := fakeStore{digest: always("recorded")}.diagnose(t, loop)
+	require.ErrorIs(t, err, ErrUnfinished)
 }

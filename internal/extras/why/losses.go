@@ -16,10 +16,8 @@ import (
 
 // This file finds the code that wrote the data that a power cut took.
 
-const (
-	lossesTested = 6
-	lossesShown  = 3
-)
+// lossesTested bounds the losses of one power cut that get an experiment.
+const lossesTested = 6
 
 // isChange reports whether an event is a call that changes or syncs a file.
 func isChange(e trace.Event) bool { return e.Path != "" && e.Kind != trace.Open }
@@ -154,44 +152,35 @@ func dropBystanders(losses []*loss) []*loss {
 }
 
 // lossEvidence shows the losses that matter, or the latest ones if none is known to.
-func (in *investigation) lossEvidence(losses []*loss, culprit string) *evidence {
-	ev := newEvidence("Not synced when the power failed")
-	someMatter := slices.ContainsFunc(losses, (*loss).matters)
-	for _, l := range losses {
-		if someMatter && !l.matters() {
-			continue
-		}
+func (in *investigation) lossEvidence(losses []*loss) evidence {
+	if slices.ContainsFunc(losses, (*loss).matters) {
+		losses = filter(losses, (*loss).matters)
+	}
 
+	// Lock files and the like must not displace a loss of data.
+	losses = slices.Clone(losses)
+	slices.SortStableFunc(losses, func(a, b *loss) int { return trueFirst(!a.TookNoData(), !b.TookNoData()) })
+
+	ev := evidence{title: "Not synced when the power failed", limit: shortList}
+	for _, l := range losses {
 		text := fmt.Sprintf("At %s, %s lost %s. ", facts.Seconds(l.kill.At), l.kill.Node, l.Loss)
-		limit, weight := otherCallsMax, strong*nodeFactor(l.kill.Node, culprit)
 		switch {
 		case l.matters():
 			text += fmt.Sprintf("With a sync just before, %s continuations fail; without, %s.", l.synced, l.unsynced)
-			limit, weight = mainCallsMax, proved
 		case l.synced.Failed > 0:
 			text += "Syncing this alone does not prevent the failure."
-			weight = (weak + plausible) / 2
 		default:
 			text += "Whether that matters is not known."
 		}
-		appendItem(&ev.Section, lossesShown, text, in.code.callTree(l.calls, limit))
 
-		// A call whose sync had begun was only too late, which is no mistake unless it was acknowledged.
-		if !l.matters() && (l.TookNoData() || l.calls[len(l.calls)-1].Kind == trace.BeginSync) {
-			weight = min(weight, weak)
+		// The site is the last change that was undone, and not a sync that came too late for it.
+		o := observation{text: text, calls: in.code.callTree(l.calls, mainCallsMax)}
+		for _, call := range l.calls {
+			if call.Kind != trace.BeginSync {
+				o.site = in.code.stackOf(call)
+			}
 		}
-		for _, call := range slices.Backward(l.calls) {
-			ev.add(clue{weight: weight, stack: in.code.stackOf(call), text: text, isExact: true})
-		}
+		ev.add(o)
 	}
 	return ev
-}
-
-// nodeFactor lowers the weight of a clue on a node other than the culprit, which died or answered wrongly.
-func nodeFactor(node, culprit string) float64 {
-	const otherFactor = 0.7
-	if culprit == "" || node == culprit {
-		return 1
-	}
-	return otherFactor
 }

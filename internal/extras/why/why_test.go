@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/history"
 	"senkei/internal/base/gostack"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/diskloss"
@@ -83,27 +82,6 @@ func TestUndoneCallsFollowRenamesAndStopAtASync(t *testing.T) {
 	require.Equal(t, []trace.Event{calls[3], calls[7]}, undoneCalls(diskloss.Loss{Kind: diskloss.Data, Path: "new/a"}, calls))
 	require.Equal(t, calls[:1], undoneCalls(diskloss.Loss{Kind: diskloss.Creation, Path: "new/a"}, calls))
 	require.Equal(t, calls[6:7], undoneCalls(diskloss.Loss{Kind: diskloss.Rename, Path: "new"}, calls))
-}
-
-func TestAReplyIsFoundOnlyIfItsConnectionIsClear(t *testing.T) {
-	var in investigation
-	for i, request := range []string{"GET k1", "PUT k1 44", "GET k12", "GET k3", "GET k3"} {
-		port := uint16(i + 1)
-		in.trace.Events = append(in.trace.Events,
-			trace.Event{Kind: trace.Request, Step: 1, At: 1, Port: port, Data: []byte(request)},
-			trace.Event{Kind: trace.Reply, Step: 2, At: 2, Port: port},
-			trace.Event{Kind: trace.Receipt, Step: 3, At: 3, Port: port})
-	}
-	for _, input := range []history.Input{{Key: "k1"}, {Key: "k1", Value: "44"}, {Key: "k12"}, {Key: "k3"}} {
-		in.ops = append(in.ops, history.Op{In: input, Start: 1, End: 3})
-	}
-	for i, port := range []uint16{1, 2, 3, 0} {
-		_, reply, _ := in.findReply(&in.ops[i])
-		require.Equal(t, port, reply.Port)
-	}
-	in.ops = append(in.ops, in.ops[3])
-	_, _, ok := in.findReply(&in.ops[3])
-	require.True(t, ok, "both reads of k3 had the same result")
 }
 
 func TestALargeCallTreeKeepsItsNotes(t *testing.T) {

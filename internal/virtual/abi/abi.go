@@ -222,7 +222,7 @@ const (
 	DiskSyncAll
 )
 
-// Messages for a trace. Their Args are a goroutine, the hash of its stack, and the step that woke it. The data is the
+// Messages for a trace. Their Args are a goroutine and the hash of its stack. The data is the
 // traceback, unless that has been sent before.
 const (
 	Resumes Op = 80 + iota

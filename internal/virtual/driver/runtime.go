@@ -81,9 +81,11 @@ func (r *runtime) Start(
 	c.began = w.Now() - c.Now()
 	w.StartRunClock(c.began)
 	armBreakpoint()
-	// Every run has this timer, so that a run that asks for stacks takes the same course until they are due.
-	time.AfterFunc(cmp.Or(r.job.StacksAt, math.MaxInt64/4), func() {
-		r.stacks = c.stacks()
+	// Every run has this timer, so that a run that is to end early takes the same course until then.
+	time.AfterFunc(cmp.Or(r.job.StacksAt, config.Probe.EndAt, math.MaxInt64/4), func() {
+		if r.job.StacksAt > 0 {
+			r.stacks = c.stacks()
+		}
 		r.endRun()
 	})
 

@@ -26,7 +26,7 @@ const (
 
 var changes = []change{
 	{"scheduler", "The seed, not the machine, picks the goroutine that runs next.", []edit{
-		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "@\tsimUser, simThawTraced bool\n\tsimRand, simWaker uint64\n"},
+		{"runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "@\tsimUser, simThawTraced bool\n\tsimRand uint64\n"},
 		{proc, "\tdefaultGOMAXPROCSUpdateEnable() // don't STW before runtime initialized.\n", "@\tsimStart()\n"},
 		{proc, "\tnewg.startpc = fn.fn\n", "@\tsimAdopt(newg, callergp)\n"},
 		{proc, "\t\trunqput(pp, newg, true)\n", "\t\tsimPut(pp, newg, true)\n"},

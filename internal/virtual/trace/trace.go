@@ -21,8 +21,10 @@ type Probe struct {
 	// Trace asks for the events of processes, faults, stalls and files. During Windows, it asks for all events.
 	Trace   bool
 	Windows []Window
-	// If ProfileUntil is set, a trace also sums up all steps until that time, in its Visits, Waits and Holds.
+	// If ProfileUntil is set, a trace also follows all waits and locks until that time, for its Waits and Holds.
 	ProfileUntil time.Duration
+	// If EndAt is set, the run is interrupted at that time.
+	EndAt time.Duration
 }
 
 // CountsSteps reports whether the probe needs the numbers of the run's steps. Otherwise they are not exact.
@@ -46,27 +48,9 @@ type Trace struct {
 
 	// The profile; see Probe.ProfileUntil. Waits and Holds describe the processes that were killed during it, as all
 	// are at the end of a run.
-	Visits []Visit // in the order of their beginnings
-	Waits  []Event // each Stop that no Resume followed
-	Holds  []Event // each Pass that took a lock which was never released
+	Waits []Event // each Stop that no Resume followed
+	Holds []Event // each Pass that took a lock which was never released
 }
-
-// Visit sums up the events of one process that have the same stack, until none has come for [VisitGap].
-type Visit struct {
-	Node     string
-	Process  int
-	Stack    int // an index of Trace.Stacks
-	From, To time.Duration
-	Count    int
-	Waited   time.Duration `json:",omitempty"` // the sum of the waits at that stack which ended in the visit
-
-	// These belong to the last event.
-	Step      uint64
-	Goroutine int64
-}
-
-// VisitGap is the longest pause within a [Visit].
-const VisitGap = 100 * time.Millisecond
 
 // ClientHost is the Node in the events of client programs.
 const ClientHost = "client"
@@ -80,16 +64,14 @@ type Event struct {
 	Step      uint64
 	At        time.Duration
 	Node      string `json:",omitempty"`
-	Peer      string `json:",omitempty"` // the receiver in a Forward or a Drop
+	Peer      string `json:",omitempty"` // the receiver in a Send
 	Process   int    `json:",omitempty"`
 	Goroutine int64  `json:",omitempty"`
 	Stack     int    `json:",omitempty"` // an index of Trace.Stacks
-	Waker     uint64 `json:",omitempty"` // the step that woke or started the goroutine; 0 for a timer or the network
 	Path      string `json:",omitempty"` // as in File
 	NewPath   string `json:",omitempty"` // of a rename
 	Size      int64  `json:",omitempty"` // of a write, or what a truncation or a removal discards
-	Port      uint16 `json:",omitempty"` // of the client, in a Request, a Reply or a Receipt
-	Data      []byte `json:",omitempty"` // the beginning of a message, a Question or an Answer
+	Data      []byte `json:",omitempty"` // the beginning of a client program's message
 	Lock      int64  `json:",omitempty"` // the address of the lock that a Pass takes, or for which one of Trace.Waits waits
 }
 
@@ -106,15 +88,8 @@ const (
 	Resume // a goroutine begins its step
 	Pass   // it takes a lock, uses a channel, starts a goroutine, logs, or writes to a buffer or a socket
 	Stop   // it has blocked or yielded
-	Relay  // it reads what a node sent in the step Waker
 	Freeze // a stall keeps it from resuming
-
-	Request // a client sends bytes to Node; the Process, Goroutine and Stack are those of a client program
-	Reply   // Node sends bytes to a client
-	Receipt // the Process of the client reads them
-
-	Question // the harness asks a client program for an operation
-	Answer   // the program gives the result
+	Send   // it sends bytes to Peer
 
 	Open // for reading; the file need not exist
 	Create
@@ -124,7 +99,4 @@ const (
 	Truncate
 	Rename
 	Remove
-
-	Forward // Node sends bytes to the node Peer
-	Drop    // a UDP datagram that Node sent in the step Waker does not reach Peer; only profiles and windows have it
 )

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"senkei/internal/virtual/abi"
-	"senkei/internal/virtual/trace"
 )
 
 // This file runs client programs. Such a program lives on the driver's host, so the network treats it like the driver's
@@ -87,7 +86,6 @@ func (c *ClientProgram) Ask(data []byte, key string) error {
 	w := c.host.world
 	w.lastInput = max(w.now, w.lastInput) + inputSpacing
 	c.lastInput = w.lastInput
-	c.traceLine(trace.Question, data)
 	for chunk := range slices.Chunk(data, abi.ChunkMax) {
 		c.mail = append(c.mail, letter{abi.Message{Op: abi.Input}, bytes.Clone(chunk)})
 	}

@@ -3,7 +3,6 @@
 package world
 
 import (
-	"cmp"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -20,7 +19,7 @@ import (
 
 // This file carries out Config.Probe: it counts the steps, branches the run, and records the trace.
 
-// messageBytesMax is how much of a client's request, or of a reply, a trace keeps.
+// messageBytesMax is how much of a client program's message a trace keeps.
 const messageBytesMax = 1024
 
 // processTrace is the tracing state of one process.
@@ -33,12 +32,6 @@ type processTrace struct {
 	isStepKept bool          // the current turn overlaps a window, so that the trace keeps all its events
 	isProfiled bool          // the profile covers the current turn
 	lastMark   time.Duration // only for the driver: when the trace last recorded its turn
-}
-
-// flow is one direction of a connection.
-type flow struct {
-	receiver *Host
-	from, to netip.AddrPort
 }
 
 // StartRunClock says at which time of the world the clock of the probe reads zero.
@@ -59,12 +52,6 @@ func (w *World) Trace() trace.Trace {
 		for i := range *events {
 			(*events)[i].At -= w.began
 		}
-	}
-
-	t.Visits = slices.Clone(t.Visits)
-	for i := range t.Visits {
-		t.Visits[i].From -= w.began
-		t.Visits[i].To -= w.began
 	}
 	return t
 }
@@ -228,8 +215,6 @@ func (p *Process) traceGoroutine(m abi.Message, traceback []byte) {
 	e.Step, e.Goroutine, e.Stack = w.trace.Steps, m.Args[0], p.trace.stacks[hash]
 	if m.Op == abi.Locks {
 		e.Lock = m.Args[2]
-	} else {
-		e.Waker = uint64(m.Args[2])
 	}
 	p.trace.caller = e
 
@@ -313,115 +298,21 @@ func sizeOf(path string) int64 {
 	return 0
 }
 
-// traceWrite records a write to a connection.
-func (p *Process) traceWrite(s *socket, data []byte) {
+// traceSend records that a node or a client program writes to a connection, or sends a UDP datagram.
+func (p *Process) traceSend(s *socket, to netip.AddrPort, data []byte) {
 	w := p.host.world
-	if !w.isWatched(p.now, p.now) {
+	if !p.trace.isStepKept || to == nameServer {
+		return
+	}
+	peer := p.host.hostOf(s.protocol, to)
+	if peer == nil {
 		return
 	}
 
-	peer := p.host.hostOf(s.protocol, s.remote)
-	if peer != nil && p.traceMessage(s, peer, s.remote, data) == trace.Forward {
-		f := flow{peer, s.local, s.remote}
-		w.unread[f] = cmp.Or(w.unread[f], w.trace.Steps)
+	e := p.trace.caller
+	e.Kind, e.Peer = trace.Send, peer.name
+	if p.host == w.Client() {
+		e.Data = slices.Clone(data[:min(len(data), messageBytesMax)])
 	}
-}
-
-// traceMessage records a Request, a Reply or a Forward, and returns which it was.
-func (p *Process) traceMessage(s *socket, peer *Host, to netip.AddrPort, data []byte) trace.Kind {
-	w := p.host.world
-	e := p.trace.caller // the driver has none
-	switch {
-	case p.host == w.Client():
-		e.Kind, e.At, e.Node, e.Port = trace.Request, p.now, peer.name, s.local.Port()
-	case peer == w.Client():
-		e.Kind, e.Port = trace.Reply, to.Port()
-	default:
-		e.Kind, e.Peer = trace.Forward, peer.name
-	}
-
-	e.Data = beginningOf(data)
 	w.record(e)
-	return e.Kind
-}
-
-// traceSend notes that the process sends a UDP datagram. It returns the Drop that the datagram may become, or nil if
-// the probe does not cover this turn.
-func (p *Process) traceSend(s *socket, peer *Host, to netip.AddrPort, data []byte) *trace.Event {
-	w := p.host.world
-	isWatched := w.isWatched(p.now, p.now)
-	if to == nameServer || !isWatched && !p.trace.isProfiled {
-		return nil
-	}
-	if isWatched {
-		p.traceMessage(s, peer, to, data)
-	}
-
-	e := p.newEvent(trace.Drop)
-	e.Goroutine, e.Stack, e.Waker = p.trace.caller.Goroutine, p.trace.caller.Stack, w.trace.Steps
-	e.Peer, e.Data = peer.name, beginningOf(data)
-	return &e
-}
-
-// traceDrop records the loss of a datagram. sent is the result of traceSend.
-func (w *World) traceDrop(sent *trace.Event) {
-	if sent != nil {
-		e := *sent
-		e.At = w.now
-		w.record(e)
-	}
-}
-
-// traceArrival records that the process reads a datagram. sent is the result of traceSend.
-func (p *Process) traceArrival(s *socket, sent *trace.Event) {
-	w := p.host.world
-	switch {
-	case sent == nil || !w.isWatched(p.now, p.now):
-	case p.host == w.Client():
-		p.traceReceipt(s, sent.Node)
-	case sent.Node != trace.ClientHost:
-		p.traceRelay(sent.Waker)
-	}
-}
-
-func beginningOf(message []byte) []byte {
-	return slices.Clone(message[:min(len(message), messageBytesMax)])
-}
-
-// traceRead records a read from a connection.
-func (p *Process) traceRead(s *socket) {
-	w := p.host.world
-	if !w.isWatched(p.now, p.now) {
-		return
-	}
-
-	if peer := p.host.hostOf(s.protocol, s.remote); peer != nil && p.host == w.Client() {
-		p.traceReceipt(s, peer.name)
-	}
-	f := flow{p.host, s.remote, s.local}
-	if step := w.unread[f]; step != 0 {
-		delete(w.unread, f)
-		p.traceRelay(step)
-	}
-}
-
-// traceReceipt records that the harness or a client program reads what a node has sent.
-func (p *Process) traceReceipt(s *socket, node string) {
-	p.host.world.record(trace.Event{Kind: trace.Receipt, At: p.now, Node: node, Process: p.port.PID, Port: s.local.Port()})
-}
-
-// traceRelay records that a node reads what a node has sent in the given step.
-func (p *Process) traceRelay(sentIn uint64) {
-	e := p.newEvent(trace.Relay)
-	e.Goroutine, e.Waker = p.trace.caller.Goroutine, sentIn
-	p.host.world.record(e)
-}
-
-// traceLine records a Question to a client program, or its Answer.
-func (p *Process) traceLine(kind trace.Kind, line []byte) {
-	w := p.host.world
-	if e := p.newEvent(kind); w.isWatched(e.At, e.At) {
-		e.Data = beginningOf(line)
-		w.record(e)
-	}
 }

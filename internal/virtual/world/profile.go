@@ -9,7 +9,7 @@ import (
 	"senkei/internal/virtual/trace"
 )
 
-// This file sums up what goroutines do outside a probe's windows, where a list of all events would be too long.
+// This file follows waits and locks, also outside a probe's windows, where a list of all events would be too long.
 //
 // It uses no maps. They draw random numbers, which would give a traced run another course.
 
@@ -18,7 +18,6 @@ const markInterval = 100 * time.Millisecond
 
 // processProfile is the part of a profile that is still open for one process.
 type processProfile struct {
-	visits     []int       // by stack: the index of its latest visit in trace.Trace.Visits, plus one
 	goroutines []goroutine // by ID
 	holds      []trace.Event
 }
@@ -40,43 +39,22 @@ func (w *World) isProfiled(at time.Duration) bool {
 	return until > 0 && (w.began == 0 || at-w.began <= until)
 }
 
-// grownTo returns a slice that has the index i.
-func grownTo[T any](s []T, i int) []T {
-	return append(s, make([]T, max(0, i+1-len(s)))...)
-}
-
 func (pp *processProfile) goroutine(id int64) *goroutine {
-	pp.goroutines = grownTo(pp.goroutines, int(id))
+	missing := max(0, int(id)+1-len(pp.goroutines))
+	pp.goroutines = append(pp.goroutines, make([]goroutine, missing)...)
 	return &pp.goroutines[id]
 }
 
-// addToProfile counts an event of a goroutine.
+// addToProfile notes that a goroutine asks for a lock, stops or resumes.
 func (p *Process) addToProfile(e trace.Event) {
-	visit := p.visitOf(e)
-	visit.To, visit.Step, visit.Goroutine = e.At, e.Step, e.Goroutine
-	visit.Count++
-
 	switch g := p.trace.profile.goroutine(e.Goroutine); {
 	case e.Lock != 0:
 		g.lock, g.lockStack = e.Lock, e.Stack
 	case e.Kind == trace.Stop:
 		g.stack, g.step, g.since = e.Stack, e.Step, e.At
-	case e.Kind == trace.Resume && g.stack != 0:
-		visit.Waited += e.At - g.since
+	case e.Kind == trace.Resume:
 		g.stack = 0
 	}
-}
-
-// visitOf returns the visit that e continues or begins.
-func (p *Process) visitOf(e trace.Event) *trace.Visit {
-	t, pp := &p.host.world.trace, &p.trace.profile
-	pp.visits = grownTo(pp.visits, e.Stack)
-
-	if latest := pp.visits[e.Stack]; latest == 0 || e.At-t.Visits[latest-1].To > trace.VisitGap {
-		t.Visits = append(t.Visits, trace.Visit{Node: e.Node, Process: e.Process, Stack: e.Stack, From: e.At})
-		pp.visits[e.Stack] = len(t.Visits)
-	}
-	return &t.Visits[pp.visits[e.Stack]-1]
 }
 
 // noteLocked records that a goroutine has got the lock that it asked for. A logger's locks were never announced.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"senkei/internal/virtual/abi"
-	"senkei/internal/virtual/trace"
 )
 
 // receiveQueue holds what has arrived for a UDP socket, a Unix socket or a pipe. A byte stream has at most one packet.
@@ -21,7 +20,6 @@ type receiveQueue struct {
 
 type packet struct {
 	sender, data []byte
-	sent         *trace.Event // see Process.traceSend; nil unless it is a traced UDP datagram
 }
 
 // packetsMax is the most datagrams that wait in one socket.
@@ -74,7 +72,6 @@ func (s *socket) receive(now time.Duration, limit int, peek bool) reply {
 	if !s.isByteStream() {
 		n = len(first.data)
 	}
-	s.process.traceArrival(s, first.sent)
 	s.queue.discard(n)
 	s.wakeSenders(now)
 	return r

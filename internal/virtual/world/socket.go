@@ -94,7 +94,7 @@ func (p *Process) handleSocket(m abi.Message, data []byte, isCall bool) reply {
 		s.options.set(m.Args[0], m.Args[1], int(m.Args[2]))
 		s.watchPeer(p.now)
 	case abi.Write:
-		p.traceWrite(s, data)
+		p.traceSend(s, s.remote, data)
 		return reply{errno: s.write(p.now, data, isCall)}
 	case abi.Listen:
 		return reply{errno: s.listen(int(uint32(m.Args[0])))}

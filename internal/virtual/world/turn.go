@@ -10,7 +10,6 @@ import (
 	"unsafe"
 
 	"senkei/internal/virtual/abi"
-	"senkei/internal/virtual/trace"
 )
 
 // This file is the coordinator's side of a port: it gives a process its turn, and handles what comes back.
@@ -153,12 +152,10 @@ func (p *Process) handle(m abi.Message, data []byte, isCall bool) reply {
 	switch {
 	case m.Op == abi.Flush:
 	case m.Op == abi.Consumed:
-		p.traceRead(p.sockets.Get(m.FD))
 		p.sockets.Get(m.FD).consume(p.now, int(m.Args[0]))
 	case m.Op == abi.Log:
 		p.addToLog(data)
 	case m.Op == abi.Output:
-		p.traceLine(trace.Answer, data)
 		p.client.addOutput(data)
 	case m.Op == abi.Kill:
 		return reply{errno: p.signalOther(int(m.Args[0]), syscall.Signal(m.Args[1]))}

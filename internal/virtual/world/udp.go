@@ -45,11 +45,11 @@ func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []by
 	l := w.link(s.host, target)
 	from := s.sender(to.Addr())
 	boot := s.host.boot
-	datagram := packet{encodeAddress(from), bytes.Clone(payload), s.process.traceSend(s, target, to, payload)}
+	datagram := packet{encodeAddress(from), bytes.Clone(payload)}
+	s.process.traceSend(s, to, payload)
 	w.at(l.arrival(now, len(payload)), func() {
 		s.bytesInFlight -= size
 		if s.host.boot != boot || target.poweredOff || l.drops(w.now) {
-			w.traceDrop(datagram.sent)
 			return
 		}
 		switch receiver := target.receiver(udp, from, to); {
@@ -58,7 +58,6 @@ func (s *socket) sendDatagram(now time.Duration, to netip.AddrPort, payload []by
 		case receiver != nil:
 			receiver.takeDatagram(datagram)
 		default:
-			w.traceDrop(datagram.sent)
 			if s.remote == to {
 				s.reportPortUnreachable(target)
 			}

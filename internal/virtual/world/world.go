@@ -71,10 +71,9 @@ type World struct {
 	lastInput   time.Duration // when the latest input reaches its client program
 	clientSpins int           // counts the client programs that the watchdog has ended
 
-	trace    trace.Trace     // its times are the world's, and its Steps is the current step
-	began    time.Duration   // see StartRunClock
-	branchAt time.Duration   // Probe.BranchAt on the world's clock; 0 until the run's clock has started
-	unread   map[flow]uint64 // the step of the first traced write that a node has not read yet
+	trace    trace.Trace   // its times are the world's, and its Steps is the current step
+	began    time.Duration // see StartRunClock
+	branchAt time.Duration // Probe.BranchAt on the world's clock; 0 until the run's clock has started
 
 	digest *xxhash.Digest
 	err    error
@@ -98,7 +97,7 @@ func New(config Config) (*World, error) {
 	w := &World{
 		config: config, seeds: rand.New(rand.NewPCG(config.Seed, 0)), links: map[[2]*Host]*link{},
 		verified: map[string]bool{}, digest: xxhash.New(), failed: make(chan struct{}),
-		trace: trace.Trace{Stacks: []string{""}}, unread: map[flow]uint64{}, round: round{end: never},
+		trace: trace.Trace{Stacks: []string{""}}, round: round{end: never},
 	}
 	if config.SharedLocalhost {
 		w.portOwners = map[protocolPort]*Host{}

@@ -33,7 +33,7 @@ import (
 	"senkei/internal/run/usage"
 )
 
-// These bound the verdict's reason and the search's conclusion, so that they fit on one screen with the places.
+// These bound the verdict's reason and the search's conclusion, so that the log and the stacks stand out.
 const (
 	briefReasonRunes = 360
 	briefSentences   = 3
@@ -44,9 +44,9 @@ func Why() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why RUN",
 		Short: "Lead from a failed run to the store's code",
-		Long: `Name at most three places in the store's code that may have caused a simulated failure, each with its
-evidence. A traced replay gives the first evidence. Branching the run then finds the moment at which
-the failure became certain. An undecided run gets only the replay.
+		Long: `Replay a simulated failure, and print what the replay shows: the merged log, the store's stacks, and lost
+writes with their call sites. Branching the run then finds the moment at which the failure became
+certain. An undecided run gets only the replay.
 
 --verbose and the run's report add all observations, with their call trees. For a run on real nodes,
 print what the run recorded.`,
@@ -135,6 +135,10 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 		terminal.PrintLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
 	}
 	switch {
+	case errors.Is(err, why.ErrUnfinished) && ctx.Err() != nil:
+		return f.printNoDiagnosis(cmd, run, "the replay was interrupted.")
+	case errors.Is(err, why.ErrUnfinished):
+		return f.printNoDiagnosis(cmd, run, "the replay ran out of time. Raise --budget.")
 	case errors.Is(err, why.ErrGone) && s.OtherMachine != "":
 		return f.printNoDiagnosis(cmd, run, fmt.Sprintf("the run takes another course here, without this failure. "+
 			"The machine may be the cause: %s. Look for the failure on this one with: %s --seeds",
@@ -151,9 +155,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 		return err
 	}
 
-	if d.Runs > 0 {
-		err = run.Dir.WriteDiagnosis(&d)
-	}
+	err = run.Dir.WriteDiagnosis(&d)
 	if err == nil {
 		_, err = f.Limits.CheckQuietly(context.WithoutCancel(ctx), run.Dir) // writes the reports
 	}
@@ -167,7 +169,7 @@ func (f *replayFlags) judgeWithoutReports(ctx context.Context, dir harness.Dir) 
 }
 
 func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *experiment.Run, reason string) error {
-	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: []string{"Found nothing: " + reason}}
+	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: []string{"No diagnosis: " + reason}}
 	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), cli.ExitWith(cli.ExitUnknown))
 }
 
@@ -196,9 +198,15 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 		}
 	}
 
+	if len(d.Log) > 0 {
+		terminal.PrintLine(f.out, "")
+		terminal.PrintLine(f.out, "The merged log when the failure showed:")
+		fmt.Fprintln(code, strings.Join(d.Log, "\n"))
+	}
+
 	if len(d.Places) > 0 {
 		terminal.PrintLine(f.out, "")
-		terminal.PrintLine(f.out, "Where to look, the likeliest first:")
+		terminal.PrintLine(f.out, "Stacks from the replay:")
 		fmt.Fprint(code, d.PlacesText())
 	} else if len(d.Folders) == 0 { // there is no code to show
 		fmt.Fprint(code, report.FactsText(result.Facts))

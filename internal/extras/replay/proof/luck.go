@@ -21,12 +21,12 @@ const (
 	TriesMax = 1_000_000
 )
 
-// luck returns the chance that no more than now.Found of all failures fall among the later tries, if both builds fail
+// Luck returns the chance that no more than now.Found of all failures fall among the later tries, if both builds fail
 // equally often. This is Fisher's exact test, one-sided.
 //
 // A measurement may stop at its k-th failure, and the later tries may go on until the chance is small. Wherever failure
 // k+1 comes, the first k are spread evenly before it, so the chance is exact in that case too.
-func luck(before, now harness.Replays) float64 {
+func Luck(before, now harness.Replays) float64 {
 	failures, tries := before.Found+now.Found, before.Tries+now.Tries
 	chance := 0.0
 	for late := max(0, failures-before.Tries); late <= now.Found; late++ {
@@ -46,7 +46,7 @@ func logChoose(n, k int) float64 {
 
 // passesNeeded returns how many passes bring the chance of luck down to the limit.
 func passesNeeded(before harness.Replays, limit float64) int {
-	isEnough := func(passes int) bool { return luck(before, harness.Replays{Tries: passes}) <= limit }
+	isEnough := func(passes int) bool { return Luck(before, harness.Replays{Tries: passes}) <= limit }
 	return max(passesMin, sort.Search(TriesMax, isEnough))
 }
 

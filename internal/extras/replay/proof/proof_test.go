@@ -75,7 +75,7 @@ func TestLuckAgreesWithBruteForce(t *testing.T) {
 					early++
 				}
 			}
-			require.InDelta(t, early/all, luck(harness.Replays{Tries: before, Found: found}, harness.Replays{Tries: runs - before}), 1e-12)
+			require.InDelta(t, early/all, Luck(harness.Replays{Tries: before, Found: found}, harness.Replays{Tries: runs - before}), 1e-12)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func TestAFrequentOtherBugDoesNotCutAMeasurementShort(t *testing.T) {
 
 func TestLuckAllowsForLaterFailures(t *testing.T) {
 	// Fisher's lady tastes eight cups, and gets at least three of four right in 17 of 70 ways.
-	require.InDelta(t, 17.0/70, luck(harness.Replays{Tries: 4, Found: 3}, harness.Replays{Tries: 4, Found: 1}), 1e-12)
+	require.InDelta(t, 17.0/70, Luck(harness.Replays{Tries: 4, Found: 3}, harness.Replays{Tries: 4, Found: 1}), 1e-12)
 }
 
 func TestTheRateBoundIsThatOfClopperAndPearson(t *testing.T) {

@@ -75,8 +75,8 @@ func (r *Result) Luck() float64 {
 	}
 
 	worst := r.worstCase()
-	amongAll := luck(amongAllTries(r.Before), harness.Replays{Tries: r.Now.Total(), Found: worst.Found})
-	return max(luck(r.Before, r.Now), luck(r.Before, worst), amongAll)
+	amongAll := Luck(amongAllTries(r.Before), harness.Replays{Tries: r.Now.Total(), Found: worst.Found})
+	return max(Luck(r.Before, r.Now), Luck(r.Before, worst), amongAll)
 }
 
 // RateBound returns the highest rate of the failure that the tries do not rule out, with 95% confidence.

@@ -146,10 +146,6 @@ func simPut(pp *p, gp *g, next bool) {
 		runqput(pp, gp, next)
 		return
 	}
-	gp.simWaker = 0
-	if simStep.running != 0 {
-		gp.simWaker = SimCourse.Step
-	}
 	simReady[sim.ready].set(gp)
 	sim.ready++
 }

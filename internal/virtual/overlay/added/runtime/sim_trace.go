@@ -47,7 +47,7 @@ func simTraceLock(op abi.Op, lock uintptr) {
 }
 
 // SimTraceCaller reports an event of the calling goroutine.
-func SimTraceCaller(op abi.Op) { simTraceCaller(op, getg().simWaker) }
+func SimTraceCaller(op abi.Op) { simTraceCaller(op, 0) }
 
 //go:noinline
 func simTraceCaller(op abi.Op, arg uint64) {
@@ -59,7 +59,7 @@ func simTraceCaller(op abi.Op, arg uint64) {
 // simTrace reports an event of a goroutine that is not running.
 func simTrace(op abi.Op, gp *g) {
 	const saved = ^uintptr(0) // the registers are in gp.sched
-	simTraceAt(op, gp.simWaker, gp, saved, saved)
+	simTraceAt(op, 0, gp, saved, saved)
 }
 
 // simTraceAt runs on the system stack. It may use write barriers, because the only thread never loses its P.

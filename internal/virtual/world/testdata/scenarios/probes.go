@@ -42,12 +42,11 @@ func init() {
 				return e.Kind == kind && e.Path == path && strings.Contains(t.Stacks[e.Stack], function)
 			}), kind, path, function)
 		}
-		has(trace.Request, "", "")
 		has(trace.Write, "state", "main.saveAndAnswer")
 		has(trace.Open, "state", "main.saveAndAnswer")
 		has(trace.Remove, "state", "main.saveAndAnswer")
 		has(trace.Pass, "", "main.answerWithoutLock")
-		has(trace.Reply, "", "finishRequest")
+		has(trace.Send, "", "finishRequest")
 	}
 	roles["traced-server"] = func([]string) { check(http.ListenAndServe(":80", http.HandlerFunc(saveAndAnswer))) }
 
@@ -64,14 +63,14 @@ func init() {
 		}
 	}
 
-	probes["wakers"] = trace.Probe{Trace: true, ProfileUntil: time.Hour}
+	probes["wakers"] = trace.Probe{Trace: true, Windows: []trace.Window{{To: time.Hour}}}
 	scenarios["wakers"] = func() {
 		start(host("n1"), "waker")
 		time.Sleep(time.Second)
 		t := w.Trace()
 		for _, function := range []string{"main.onlyStart(", "main.onlySend(", "main.onlyClose(", "main.onlyLog("} {
-			isThere := func(v trace.Visit) bool { return strings.Contains(t.Stacks[v.Stack], function) }
-			expect(slices.ContainsFunc(t.Visits, isThere), function)
+			isThere := func(e trace.Event) bool { return strings.Contains(t.Stacks[e.Stack], function) }
+			expect(slices.ContainsFunc(t.Events, isThere), function)
 		}
 	}
 	roles["waker"] = func([]string) {
