@@ -15,9 +15,9 @@ import (
 // faultFeed is the injector's recorder. It writes to the history, and keeps the injections for the progress display.
 type faultFeed struct {
 	*history.Recorder
-	leader func() history.NodeID // returns "" if no node leads
+	leader  func() history.NodeID // returns "" if no node leads
+	onBegin func()                // called when a fault begins
 
-	hasBegun  bool              // some fault has
 	injecting map[int]injection // by step
 	targets   []history.NodeID  // of the next call of Inject
 	injected  []history.Span    // not yet taken
@@ -30,7 +30,7 @@ type injection struct {
 }
 
 func (f *faultFeed) Begin(id int, kind, text string, now time.Duration) error {
-	f.hasBegun = true
+	f.onBegin()
 	f.injecting[id] = injection{history.Span{ID: id, Kind: kind, Text: text, Start: now}, f.leader()}
 	return f.Recorder.Begin(id, kind, text, now)
 }

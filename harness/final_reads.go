@@ -81,8 +81,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 		r.noteProblem("the final reads ended early, as none of the answers could be understood, and none had been before; %s",
 			checker.Cause(reads.last))
 	}
-	r.loop.Issue(nil)
-	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+	return r.drainReads(ctx)
 }
 
 // awaitService resumes the main phase until an operation succeeds, or until the deadline. In a workload without final
@@ -123,9 +122,7 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 		if r.loop.Exhausted() && r.loop.Open() == 0 && r.loop.Counts().Total() == asked {
 			return nil // the workload has nothing left to read, on this node or any other
 		}
-		r.loop.Issue(nil)
-		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout,
-			func() bool { return r.loop.Open() == 0 }); err != nil {
+		if err := r.drainReads(ctx); err != nil {
 			return err
 		}
 	}
@@ -200,8 +197,7 @@ func (r *run) readAsNewClients(ctx context.Context, key string) error {
 			return err
 		}
 	}
-	r.loop.Issue(nil)
-	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
+	return r.drainReads(ctx)
 }
 
 // finalReadsOf returns a generator of final reads that include those of the given keys.
@@ -222,6 +218,11 @@ func (r *run) readOnce(ctx context.Context, g workloads.Generator, until time.Du
 	if err := r.drive(ctx, phaseFinalReads, max(until, r.cluster.Now()+finalReadsMargin), r.loop.Exhausted); err != nil {
 		return err
 	}
+	return r.drainReads(ctx)
+}
+
+// drainReads issues no further operation, and waits for the open ones.
+func (r *run) drainReads(ctx context.Context) error {
 	r.loop.Issue(nil)
 	return r.drive(ctx, phaseFinalReads, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
 }

@@ -42,13 +42,9 @@ func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 
 // addToBaseline passes a completed operation of the history on to the baseline.
 func (r *run) addToBaseline(op history.Op) {
-	if !r.test.mustRecover() {
-		return
+	if r.test.mustRecover() {
+		r.baseline.Add(op)
 	}
-	if r.faults.hasBegun {
-		r.baseline.BeginFaults()
-	}
-	r.baseline.Add(op)
 }
 
 // gatherEvidence records in Test.Recovery what worked before the faults, and does not work by the deadline. serves says
