@@ -169,6 +169,11 @@ type Witness interface {
 	Said(ctx context.Context, n history.NodeID, lines int) string
 }
 
+var (
+	_ traits.ExitReporter = Witness(nil)
+	_ traits.LogTailer    = Witness(nil)
+)
+
 // Form joins ready nodes into a cluster, if the system implements cluster.Former. It then fails if a node
 // has exited since it was ready.
 func Form(

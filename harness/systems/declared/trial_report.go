@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
-	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/traits"
 )
 
 // This file logs and records the problems that a Trial finds.
@@ -57,9 +57,7 @@ const quotedLogLines = 8
 
 // quoteLogs shows the end of each node's log, unless the trial is stopped: the cause is then known already.
 func (t *Trial) quoteLogs(ctx context.Context) {
-	witness, err := cluster.As[interface {
-		Said(context.Context, history.NodeID, int) string
-	}](t.cluster)
+	witness, err := cluster.As[traits.LogTailer](t.cluster)
 	if err != nil || t.stopped {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // This file holds the parts of a Trial that wait: for the store to serve, and for a copy to catch up. Waiting
@@ -81,9 +82,7 @@ func (t *Trial) awaitFirstAnswer(ctx context.Context, goal func() string, done f
 // reportExits stops the trial if a node has exited, and shows the node's log. It reports whether the trial is
 // stopped. Call it only while every node should run.
 func (t *Trial) reportExits(ctx context.Context) bool {
-	witness, err := cluster.As[interface {
-		Exited(context.Context, history.NodeID) error
-	}](t.cluster)
+	witness, err := cluster.As[traits.ExitReporter](t.cluster)
 	if err != nil || t.stopped {
 		return t.stopped
 	}

@@ -43,3 +43,14 @@ type FailureReporter interface {
 type LogTimer interface {
 	LogTimes(ctx context.Context, n history.NodeID, note func(size int64, at time.Time)) error
 }
+
+// ExitReporter is a cluster that knows whether a node has exited.
+type ExitReporter interface {
+	// Exited returns an error that describes the node's exit, or nil if it is running.
+	Exited(context.Context, history.NodeID) error
+}
+
+// LogTailer is a cluster that can quote the last lines of a node's log.
+type LogTailer interface {
+	Said(ctx context.Context, n history.NodeID, lines int) string
+}
