@@ -153,25 +153,13 @@ func (j *runJudge) needsWholeHistory() bool {
 // check returns the verdict on the whole run, and that on the workload's property alone. It may set r.Consistency.
 func (j *runJudge) check(
 	ctx context.Context, r *pipeline.Result, lim checker.Limits,
-) (run, property checker.Verdict, err error) {
+) (run, strict checker.Verdict, err error) {
 	t, p, h := j.test, j.workload.Property, r.Ops
 	for i, fault := range h.Faults {
 		h.Faults[i].Text = violation.PlainCrash(fault.Text)
 	}
 
-	// A run that Senkei or its machine has spoilt proves nothing about the store.
-	if t.Unsupported != "" {
-		unknown := checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
-		return checker.Merge("run", unknown), unknown, nil
-	}
-	if t.FullDisk != "" {
-		unknown := unproved("this machine's disk was full: %s", t.FullDisk)
-		unknown.Property = "disk space"
-		return checker.Merge("run", unknown), unknown, nil
-	}
-	if t.RuntimeFailure != "" {
-		unknown := unproved("%v: %s", ErrRuntimeFailed, t.RuntimeFailure)
-		unknown.Property = healthProperty
+	if unknown, isSpoilt := t.spoiltVerdict(); isSpoilt {
 		return checker.Merge("run", unknown), unknown, nil
 	}
 	if t.HasOnlyProgram() {
@@ -187,25 +175,30 @@ func (j *runJudge) check(
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
 	}
 
-	// Check the workload's property, as far as the store promises it. In the main test, this is the search of package
-	// linearizable for a legal order of each key's operations.
+	// Check the workload's property p. In the main test, p is linearizable.Of a register: for each key, it searches for an
+	// order of the operations that a single copy could have produced, and that respects real time.
+	//
+	// The verdict "strict" is on p itself. The verdict "lenient" forgives the anomalies that the store's promise allows, and
+	// is the one that counts. For a store that promises linearizability, the two are the same.
 	promised := t.promiseChecker(h, p)
 	promised.Later = j.probeLookup()
-	property, allowed := promised.CheckProperty(ctx, p, lim)
-	object := property
-	j.byKey = allowed
+	strict, lenient := promised.CheckProperty(ctx, p, lim)
+	j.byKey = lenient
+
+	// A store that promises only convergence is held to that, unless the strict verdict implies it.
+	basis := strict // the verdict from which the weaker models start
 	converges := t.convergence(p)
 	_, impliesConvergence := p.(checker.Keyed)
-	byConvergence := converges != nil && (object.Status != checker.Valid || !impliesConvergence) && len(t.Outages) == 0
+	byConvergence := converges != nil && (basis.Status != checker.Valid || !impliesConvergence) && len(t.Outages) == 0
 	if byConvergence {
-		allowed = promised.CheckConvergence(ctx, converges, lim)
-		object = checker.Verdict{} // discard the verdict on a property that the store did not promise
+		lenient = promised.CheckConvergence(ctx, converges, lim)
+		basis = checker.Verdict{} // discard the verdict on a property that the store did not promise
 	}
 
 	// Look for lost writes, and then at the rest of the run, such as crashes, recovery and the faults' effects.
-	lost := promised.CheckDurability(ctx, p, property, lim)
-	if lost.Status == checker.Valid && allowed.Status == checker.Valid {
-		if final := promised.CheckFinalStates(ctx, p, property, lim); final.Status != checker.Valid {
+	lost := promised.CheckDurability(ctx, p, strict, lim)
+	if lost.Status == checker.Valid && lenient.Status == checker.Valid {
+		if final := promised.CheckFinalStates(ctx, p, strict, lim); final.Status != checker.Valid {
 			lost = final
 		}
 	}
@@ -216,7 +209,7 @@ func (j *runJudge) check(
 	if opinion != nil && len(opinion.Disputed) > 0 {
 		var dispute checker.Verdict
 		j.byKey, dispute = j.settleDisputes(j.byKey, opinion.Disputed)
-		allowed, others = j.byKey, append(others, dispute)
+		lenient, others = j.byKey, append(others, dispute)
 	}
 	j.result.Porcupine = opinion
 
@@ -227,30 +220,49 @@ func (j *runJudge) check(
 	// weaker models would count the loss as a violation.
 	if len(t.Outages) == 0 && (promised.IsWeak() || !j.VerdictOnly) {
 		r.MainPhase = time.Duration(t.Time)
-		r.Consistency, err = r.WeakerModels(ctx, p, object, lim)
+		r.Consistency, err = r.WeakerModels(ctx, p, basis, lim)
 		if err != nil {
-			return run, property, err
+			return run, strict, err
 		}
 	}
 	if promised.IsWeak() && !byConvergence && !promise.IsTransactional(p) {
-		allowed = promised.ApplyModel(p, object, r.Consistency)
+		lenient = promised.ApplyModel(p, basis, r.Consistency)
 	}
-	isLinearizable := impliesConvergence && property.Status == checker.Valid
+
+	// However weak the promise, no answer may hold a value that nobody wrote.
+	isLinearizable := impliesConvergence && strict.Status == checker.Valid
 	isUncovered := !isLinearizable || pipeline.HasWatches(p) && promised.IsWeak() // p says nothing of watches and ranges
-	if origins := t.origins(j.workload); origins != nil && isUncovered && allowed.Status != checker.Invalid {
+	if origins := t.origins(j.workload); origins != nil && isUncovered && lenient.Status != checker.Invalid {
 		others = append(others, h.Check(ctx, origins, lim))
 	}
-	j.result.BrokenKeys = checker.BrokenKeys(allowed)
+	j.result.BrokenKeys = checker.BrokenKeys(lenient)
 
-	// A violation in the history would only be found again.
+	// Check the answers that the store gave after its recovery, unless they would only show a violation again.
 	isInvalid := func(v checker.Verdict) bool { return v.Status == checker.Invalid }
-	if allowed.Status == checker.Valid && !isInvalid(lost) && !slices.ContainsFunc(others, isInvalid) && !t.Ended.IsZero() {
+	if lenient.Status == checker.Valid && !isInvalid(lost) && !slices.ContainsFunc(others, isInvalid) && !t.Ended.IsZero() {
 		others = append(others, j.checkProbeAnswers(ctx, h, lim)...)
 	}
 
 	// One invalid part makes the run invalid. Otherwise, one unknown part makes it unknown.
-	run = checker.Merge("run", append([]checker.Verdict{lost, allowed}, others...)...)
-	return run, property, nil
+	run = checker.Merge("run", append([]checker.Verdict{lost, lenient}, others...)...)
+	return run, strict, nil
+}
+
+// spoiltVerdict returns the verdict on a run that Senkei or its machine has spoilt, and so proves nothing about the store.
+func (t Test) spoiltVerdict() (unknown checker.Verdict, isSpoilt bool) {
+	switch {
+	case t.Unsupported != "":
+		unknown = checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
+	case t.FullDisk != "":
+		unknown = unproved("this machine's disk was full: %s", t.FullDisk)
+		unknown.Property = "disk space"
+	case t.RuntimeFailure != "":
+		unknown = unproved("%v: %s", ErrRuntimeFailed, t.RuntimeFailure)
+		unknown.Property = healthProperty
+	default:
+		return unknown, false
+	}
+	return unknown, true
 }
 
 // listsViolations names the checks whose parts are violations, and not expectations.

@@ -68,7 +68,7 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 		return nil
 	}
 
-	// A run does not owe its scenes, and so not the expectations of those that it never reached.
+	// A run may end before its last scenes. The expectations of steps that never began are not checked.
 	r.test.Expect = slices.DeleteFunc(r.test.Expect, func(e expect.Expectation) bool {
 		return p.Schedule[e.Step-1].Scene != "" && !slices.Contains(r.injector.Fired(), e.Step)
 	})

@@ -2,7 +2,9 @@
 // network partitions. Run "senkei help all" for the list of commands.
 //
 // The commands only parse flags and print. Each core command has a file here, such as run.go and check.go, and
-// commands.go lists all commands. The packages in cmd/senkei/internal hold the rest:
+// commands.go lists all commands. The main test is [runFlags.run].
+//
+// The packages in cmd/senkei/internal hold the rest:
 //
 //   - cli: exit codes, shared flags and signals
 //   - terminal and verdict: printing

@@ -16,7 +16,6 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
 	"senkei/internal/harness/traits"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
@@ -24,7 +23,7 @@ import (
 	"senkei/nemesis"
 )
 
-// This file prints the output of "senkei run". Most of its verdict comes from package verdict.
+// This file prints the header and the progress of "senkei run", and its advice after a valid run.
 
 // announceBuild tells the user of a build that may take long.
 func announceBuild(out io.Writer, plan *runcommand.Prepared) {
@@ -106,37 +105,6 @@ func (p runPrinter) Startup(line string) { p.meter.PrintPermanent("  " + line) }
 func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
 
 func (p runPrinter) Finished(int64) { p.meter.Finish() }
-
-// reportResult prints the verdict on the run in dir, records its test case, and returns the exit code as an error.
-func (f *runFlags) reportResult(cmd *cobra.Command, system string, result verdict.Result, dir harness.Dir) (err error) {
-	all, outcome := (*runcommand.Checked)(&result).SetAsideKnown(cli.KnownFailures(cmd), f.Seed, dir)
-	v := result.Text()
-	test := result.JUnitCase(system, f.junitName())
-	if all.Known.CoversFirst(result.Failures) {
-		v = verdict.OfFailedRun(all, result)
-		test = all.Case(test.Class, test.Name, v.String())
-		test.Message = all.Groups()[0].Title()
-		all.Grade(&test, "", outcome)
-	}
-	cli.RecordJUnit(cmd.Context(), test)
-	if f.json {
-		return cli.PrintResult(cmd, result, true)
-	}
-	if outcome == tally.Passed {
-		var t harness.Test
-		if t, err = dir.ReadTest(); err == nil {
-			addUntried(v, cmd, t)
-		}
-		if f.Bug != "" {
-			v.Warn("This run did not show the bug %s. To see it: `%s`", f.Bug, cmdline.Senkei("replay", f.Bug))
-		}
-	}
-	v.ListGroups(all, all.Groups())
-	cli.AddJournalCommand(cmd, v, all.Groups())
-	v.AddSkipped(f.Skip)
-	v.Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
-	return cmp.Or(result.WriteErr, err, cli.ExitWith(result.ExitCode))
-}
 
 // addUntried adds the faults that the valid run of t did not try, and the command that tries them.
 func addUntried(v *verdict.Text, cmd *cobra.Command, t harness.Test) {

@@ -23,6 +23,7 @@ import (
 )
 
 func main() {
+	fmt.Println("Testing five nodes for a minute.")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	result, err := run(ctx, rand.Uint64(), time.Minute)
 	stop()

@@ -96,13 +96,8 @@ func (o Options) NewRunInStore(spec Spec) (*Run, error) {
 	return &Run{Spec: spec, Dir: dir}, nil
 }
 
-// Check sets run.Result. A check that runs out of time is no error, but makes the run undecided. A nil judge
-// leaves it undecided too.
+// Check sets run.Result. A check that runs out of time is no error, but makes the run undecided.
 func (judge Judge) Check(ctx context.Context, run *Run) error {
-	if judge == nil {
-		run.SetResult(harness.Result{})
-		return nil
-	}
 	result, err := judge(ctx, run.Dir)
 
 	// A run that was ended by force may have left files that cannot be read to their end.

@@ -49,16 +49,21 @@ func Prepare(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (*P
 	if err != nil {
 		return nil, err
 	}
+
+	// By default, the runtime is Docker if its daemon answers, and the seed yields a schedule of kills, pauses,
+	// partitions and delays.
 	plan, err := o.Plan(ctx, sys)
 	if err != nil {
 		return nil, err
 	}
-	if plan.Runtime.Name == harness.Simulated && !binaries.ActivateBug(o.Bug) {
+
+	if traits.Of(plan.Runtime.Name).InProcess && !binaries.ActivateBug(o.Bug) {
 		return nil, ErrBugNotBuilt
 	}
 	if err := plan.Runtime.CheckReady(ctx, sys); err != nil {
 		return nil, err
 	}
+
 	plan.Test.Replay = repeatCommand(flags)
 	o.RecordInputs(&plan.Test, sys)
 	return &Prepared{Plan: plan, System: sys, options: o}, nil

@@ -61,6 +61,9 @@ func (l *LiveRunner) Run(ctx context.Context, spec experiment.Spec, observer exp
 		return run, err
 	}
 
+	if l.Judge == nil { // as in the main test, which shows the progress of its check
+		return run, nil
+	}
 	return run, l.Judge.Check(ctx, run)
 }
 
