@@ -101,18 +101,19 @@ func (item Item) Site() Call {
 	return item.Calls[len(item.Calls)-1]
 }
 
-// CalledBy returns lines such as "called by main.put main.go:78, main.serve main.go:98" for a place.
-func (item Item) CalledBy() (lines []string) {
+// CalledBy returns lines such as "called by main.put main.go:78, main.serve main.go:98" for a place, or "" if it has no
+// callers.
+func (item Item) CalledBy() string {
 	const callersPerLine = 2
 
-	var labels []string
+	var labels, lines []string
 	for _, caller := range slices.Backward(item.Calls[:max(0, len(item.Calls)-1)]) {
 		labels = append(labels, Call{Frame: caller.Frame}.Label())
 	}
 	for chunk := range slices.Chunk(labels, callersPerLine) {
 		lines = append(lines, "called by "+strings.Join(chunk, ", "))
 	}
-	return lines
+	return strings.Join(lines, "\n")
 }
 
 // Call is a node of a call tree.
@@ -138,8 +139,8 @@ func (d Diagnosis) PlacesText() string {
 		}
 		text.WriteString("\n")
 
-		for _, callers := range p.CalledBy() {
-			fmt.Fprintf(&text, "   %s\n", callers)
+		for callers := range strings.Lines(p.CalledBy()) {
+			fmt.Fprintf(&text, "   %s\n", strings.TrimSpace(callers))
 		}
 		for _, reason := range p.Reasons {
 			fmt.Fprintf(&text, "   - %s\n", reason)
