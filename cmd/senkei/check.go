@@ -68,7 +68,7 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 				return err
 			}
 			j.evidence = asJSON
-			var result verdict.Result
+			var result runcommand.Checked
 			if isRun && j.level == "" { // with --level, a run is checked like a history file
 				result, err = j.checkRun(cmd, harness.Dir(args[0]))
 			} else {
@@ -77,7 +77,7 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 			if err != nil {
 				return err
 			}
-			cli.RecordJUnit(cmd.Context(), result.JUnitCase("check", args[0]))
+			cli.RecordJUnit(cmd.Context(), verdict.JUnitCase(result, "check", args[0]))
 			return cli.PrintResult(cmd, result, asJSON)
 		},
 	}
@@ -123,12 +123,12 @@ func (f *checkFlags) flags(cmd *cobra.Command) {
 
 // checkRun checks the recorded run in dir. It returns an error if the user gave a flag that applies only to
 // history files.
-func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (verdict.Result, error) {
+func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (runcommand.Checked, error) {
 	if f.settle != converge.DefaultSettle {
-		return verdict.Result{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
+		return runcommand.Checked{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
 	}
 	if f.model != "" || f.report.Path != "" || f.historyFlags.anySet() {
-		return verdict.Result{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
+		return runcommand.Checked{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
 			"Omit --model, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
 			"--map, --ignore, --unpack-ratio and --initial, which are for history files", dir)
 	}
@@ -168,10 +168,10 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 }
 
 // checkFile checks the history file at path, and shows the progress on standard error.
-func (f checkFlags) checkFile(cmd *cobra.Command, path string) (verdict.Result, error) {
+func (f checkFlags) checkFile(cmd *cobra.Command, path string) (runcommand.Checked, error) {
 	req, err := f.request(cmd)
 	if err != nil {
-		return verdict.Result{}, err
+		return runcommand.Checked{}, err
 	}
 
 	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.Time)
@@ -181,7 +181,7 @@ func (f checkFlags) checkFile(cmd *cobra.Command, path string) (verdict.Result, 
 	shown.Close()
 
 	f.printNotes(c.FileNotes)
-	return verdict.Result(c), err
+	return c, err
 }
 
 // reportCommand returns the command line of cmd, a check of the file at path, with --report. It returns "" for a pipe,

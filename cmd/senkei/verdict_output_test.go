@@ -20,6 +20,7 @@ import (
 	"senkei/harness/matrix"
 	"senkei/history"
 	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/run/runcommand"
 )
 
 // shownLines returns the lines of the last verdict in output as a terminal of 100 columns shows them, without the
@@ -145,11 +146,11 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 		}
 		core.Sentences = append(core.Sentences, prose("The fault kill n1"))
 		warning, remark := prose("Doubt"), prose("Aside")
-		v := verdict.Result{Result: harness.Result{
+		v := verdict.OfResult(runcommand.Checked{Result: harness.Result{
 			Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "it is broken", Evidence: core},
 			Notes: []string{warning, remark}, Remarks: []string{remark},
 			Report: strings.Repeat("dir/", rng.IntN(40)) + "report.html", Replay: "senkei replay run",
-		}}.Text()
+		}})
 
 		short := printShort(v)
 		requireShortVerdict(t, cli.ExitInvalid, short)

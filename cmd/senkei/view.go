@@ -64,7 +64,7 @@ the --junit file of a command, such as a whole hunt.`,
 				_, err = fmt.Fprint(terminal.AsCode(cmd.OutOrStdout()), text)
 				return err
 			}
-			result.Text().Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
+			verdict.OfResult(result).Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
 			if !open {
 				return nil
 			}
@@ -106,11 +106,11 @@ func printJUnitSummary(cmd *cobra.Command, path string, markdown bool) error {
 // loadResult returns the result to show for path. If path is a run directory, it reads the saved result and
 // also returns the directory. If path is a history file, it checks the file, writes a report to a temporary
 // directory, and returns an empty Dir.
-func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (verdict.Result, harness.Dir, error) {
+func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (runcommand.Checked, harness.Dir, error) {
 	if file, isRun, err := locate(path); err == nil && !isRun {
 		dir, err := os.MkdirTemp("", "senkei-view-*")
 		if err != nil {
-			return verdict.Result{}, "", err
+			return runcommand.Checked{}, "", err
 		}
 		f.report.Path = filepath.Join(dir, "report.html")
 		result, err := f.checkFile(cmd, file)
@@ -122,5 +122,5 @@ func (f *checkFlags) loadResult(cmd *cobra.Command, path string) (verdict.Result
 	}
 	dir := harness.Dir(path)
 	stored, err := runcommand.ReadStored(dir)
-	return verdict.Result(stored), dir, err
+	return stored, dir, err
 }

@@ -13,7 +13,6 @@ import (
 
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -85,7 +84,7 @@ func (l *CheckLimits) Checker() checker.Limits {
 // certificate is not written.
 func (l *CheckLimits) CheckRun(
 	ctx context.Context, errs io.Writer, dir harness.Dir, workload string, certificate harness.Output,
-) (verdict.Result, error) {
+) (runcommand.Checked, error) {
 	ctx, cancel := judge.WithTimeLimit(ctx, l.Time)
 	defer cancel()
 	ctx, shown := terminal.ShowCheckProgress(ctx, errs)
@@ -94,14 +93,14 @@ func (l *CheckLimits) CheckRun(
 	o := harness.JudgeOptions{Limits: l.Checker(), Certificate: certificate, ConfirmViolationsOnly: l.IsSearch}
 	r, err := runcommand.Judge(ctx, dir, workload, o)
 	if r.Verdict == "" {
-		return verdict.Result{}, err
+		return runcommand.Checked{}, err
 	}
-	return verdict.Result{Result: r, WriteErr: err}, nil
+	return runcommand.Checked{Result: r, WriteErr: err}, nil
 }
 
 // CheckAfterRun checks the run that cmd has recorded in dir. If the check times out or is interrupted, the error
 // tells the user how to retry it.
-func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (verdict.Result, error) {
+func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (runcommand.Checked, error) {
 	ctx := cmd.Context()
 	if ctx.Err() != nil {
 		// After a Ctrl-C, still check the history, but only briefly.

@@ -22,13 +22,13 @@ import (
 
 // PrintResult prints the result. If an output file could not be written, it returns that error. Otherwise it returns the
 // verdict's exit code as an error.
-func PrintResult(cmd *cobra.Command, c verdict.Result, asJSON bool) error {
+func PrintResult(cmd *cobra.Command, c runcommand.Checked, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	if !asJSON {
-		c.Text().Print(out, IsVerbose(cmd))
+		verdict.OfResult(c).Print(out, IsVerbose(cmd))
 		return cmp.Or(c.WriteErr, ExitWith(c.ExitCode))
 	}
-	err := runcommand.Checked(c).WriteJSON(terminal.AsCode(out))
+	err := c.WriteJSON(terminal.AsCode(out))
 	return cmp.Or(err, c.WriteErr, ExitWith(c.ExitCode))
 }
 

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/check/junit"
 	"senkei/internal/check/tally"
 	"senkei/internal/extras/hunt"
+	"senkei/internal/run/runcommand"
 )
 
 // This file prints the progress and the outcome of "senkei hunt".
@@ -51,7 +52,7 @@ func followHunt(out io.Writer, h *hunt.Hunt, verbose bool) (stop func()) {
 func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdict.Text) {
 	switch status := o.Tally.Verdict().Status; {
 	case status == checker.Invalid && !keptGoing && o.Result != nil:
-		v = verdict.OfFailedRun(o.Tally, verdict.Result{Result: *o.Result})
+		v = verdict.OfFailedRun(o.Tally, runcommand.Checked{Result: *o.Result})
 		if _, err := os.Stat(o.Run.BugReport()); err == nil && o.Run != "" {
 			v.AddCode(verdict.RankVerbose, "Text for a bug report", o.Run.BugReport())
 		}

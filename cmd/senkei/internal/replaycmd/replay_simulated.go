@@ -7,8 +7,8 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
 	"senkei/internal/extras/replay"
+	"senkei/internal/run/runcommand"
 )
 
 // This file prints the replay of a run of the harness on virtual time.
@@ -32,7 +32,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 	if hasStoppedFailing && !isExact {
 		again.Result.Notes = append(again.Result.Notes, provesNothing(cmd, string(recorded.Dir)))
 	}
-	return cli.PrintResult(cmd, verdict.Result{Result: again.Result}, f.json)
+	return cli.PrintResult(cmd, runcommand.Checked{Result: again.Result}, f.json)
 }
 
 // printCourse says whether a replay with the given digest was the same as the recorded run.

@@ -17,7 +17,6 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
@@ -29,6 +28,7 @@ import (
 	"senkei/internal/extras/shrink"
 	"senkei/internal/extras/sweep"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
@@ -74,7 +74,7 @@ tries each smaller schedule on several seeds. In a plan, it drops single operati
 			if err != nil || small == nil || run.Kind == recording.Live || f.json {
 				return err
 			}
-			return cli.PrintResult(cmd, verdict.Result{Result: small.Result}, false)
+			return cli.PrintResult(cmd, runcommand.Checked{Result: small.Result}, false)
 		},
 	}
 	f.addFlags(cmd)

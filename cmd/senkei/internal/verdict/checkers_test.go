@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/loop"
+	"senkei/internal/run/runcommand"
 )
 
 func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
@@ -29,11 +30,11 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 		{"the history is linearizable, and the replicas agree", finished, "agree; Porcupine agrees on every key"},
 		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine finished 36 of 38 keys"},
 	} {
-		v := Result{Result: harness.Result{
+		v := OfResult(runcommand.Checked{Result: harness.Result{
 			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
 			Counts: loop.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
 			Faults: map[string]int{"kill": 7}, Report: "report.html",
-		}}.Text()
+		}})
 		v.AddCode(RankLink, "Try more", "senkei hunt")
 
 		var out strings.Builder
@@ -46,10 +47,10 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 
 func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
 	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
-	v := Result{Result: harness.Result{
+	v := OfResult(runcommand.Checked{Result: harness.Result{
 		Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "the history is not linearizable"},
 		BrokenKeys: []string{"k1"}, Porcupine: &harness.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
-	}}.Text()
+	}})
 
 	var out strings.Builder
 	v.Print(&out, false)

@@ -10,6 +10,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
 	"senkei/internal/check/tally"
+	"senkei/internal/run/runcommand"
 )
 
 // This file shows the groups of a tally: the runs that failed with the same signature.
@@ -129,10 +130,10 @@ func (v *Text) addEntries(groups []tally.Group, namesRuns bool) {
 }
 
 // OfFailedRun returns the verdict on the run with the result r, which is the example of t's gravest group.
-func OfFailedRun(t *tally.Tally, r Result) *Text {
+func OfFailedRun(t *tally.Tally, r runcommand.Checked) *Text {
 	g := t.Groups()[0]
 	if g.IsExplained() && g.Outcome != tally.Known {
-		return r.Text()
+		return OfResult(r)
 	}
 	v := OfTally(t, g.Title())
 	e := exampleOf(g)

@@ -13,11 +13,8 @@ import (
 	"senkei/internal/run/runcommand"
 )
 
-// Result adds the methods that print a result.
-type Result runcommand.Checked
-
 // headline returns the words that a printed result begins with.
-func (c Result) headline() string {
+func headline(c runcommand.Checked) string {
 	switch {
 	case c.Reservation != "":
 		return "VALID WITH RESERVATIONS"
@@ -29,22 +26,22 @@ func (c Result) headline() string {
 }
 
 // JUnitCase returns the result as a test case. Its details are the text that --verbose shows.
-func (c Result) JUnitCase(class, name string) junit.Case {
+func JUnitCase(c runcommand.Checked, class, name string) junit.Case {
 	test := junit.FromVerdict(class, name, c.Checks, 0)
-	test.Details = strings.Split(c.Text().String(), "\n")
+	test.Details = strings.Split(OfResult(c).String(), "\n")
 	if c.Input != nil && c.Levels == nil { // the terminal has these notes on standard error
 		test.Details = append(test.Details, c.Notes...)
 	}
 	return test
 }
 
-// Text returns the result as a verdict to print.
-func (c Result) Text() *Text {
-	text := c.operationsText
+// OfResult returns the result as a verdict to print.
+func OfResult(c runcommand.Checked) *Text {
+	text := operationsText
 	if c.Levels != nil {
-		text = c.levelsText
+		text = levelsText
 	}
-	v := text()
+	v := text(c)
 	v.AddCode(RankLink, "Report", c.Report)
 	if v.Status == checker.Valid {
 		v.AddCode(RankVerbose, "Reproduce", c.Replay)
@@ -59,7 +56,7 @@ func (c Result) Text() *Text {
 }
 
 // levelsText returns the text of a result on isolation levels, without its links.
-func (c Result) levelsText() *Text {
+func levelsText(c runcommand.Checked) *Text {
 	levels := *c.Levels
 	levels.Notes = nil
 	// The lines are the headline, the explanations, the conclusions on the levels, and the count of transactions.
@@ -72,7 +69,7 @@ func (c Result) levelsText() *Text {
 	for i, line := range lines[:len(lines)-1] {
 		switch {
 		case i == 0 && c.Reservation != "":
-			v.Add(RankWarning, "%s: %s, but %s", c.headline(), levels.Level.Words(), c.Reservation)
+			v.Add(RankWarning, "%s: %s, but %s", headline(c), levels.Level.Words(), c.Reservation)
 		case i > 1 && i <= explained:
 			v.Add(RankExplanation, "%s", line)
 		case i == len(lines)-2 && len(levels.Anomalies) > 0:

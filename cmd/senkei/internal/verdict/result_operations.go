@@ -50,9 +50,9 @@ func targetRoles(hits []checker.Hit) []targetRole {
 const skippedStepsMax = 5
 
 // operationsText returns the text of a result that is not about isolation levels, without its links.
-func (c Result) operationsText() *Text {
+func operationsText(c runcommand.Checked) *Text {
 	r := c.Result
-	v := New(r.Checks.Status, c.headline(), r.Checks.Summary)
+	v := New(r.Checks.Status, headline(c), r.Checks.Summary)
 	if c.Reservation != "" {
 		v.paragraphs[0].rank = RankWarning // the headline states the reservation
 	}
@@ -70,7 +70,7 @@ func (c Result) operationsText() *Text {
 		v.Add(importance, "%s", textfmt.Abridge(r.Consistency.Summary(), NoteRunes))
 	}
 	counts := len(v.paragraphs)
-	c.addCounts(v, namesFault)
+	addCounts(c, v, namesFault)
 	v.addCheckers(r, counts)
 	v.addAvailability(r)
 	v.addExpectations(r.Expectations)
@@ -95,7 +95,7 @@ func (c Result) operationsText() *Text {
 const NoHistoryText = "No history was checked, because only the workload program sent requests"
 
 // addCounts counts the operations and the faults. The faults are essential to a failure whose explanation names none.
-func (c Result) addCounts(v *Text, namesFault bool) {
+func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 	text := textfmt.Count(c.Counts.Total(), "operation")
 	if c.Duration > 0 { // a history file may have no timestamps
 		text += " in " + textfmt.Duration(time.Duration(c.Duration))

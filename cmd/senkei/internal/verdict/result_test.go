@@ -13,6 +13,7 @@ import (
 	"senkei/golden"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/run/runcommand"
 )
 
 func TestResultPrintsEachProperty(t *testing.T) {
@@ -62,7 +63,7 @@ func TestResultPrintsEachProperty(t *testing.T) {
 	} {
 		v := checker.Merge("run", c.parts...)
 		var out bytes.Buffer
-		Result{Result: harness.Result{Verdict: v.Status.String(), Reason: v.Reason, Checks: v}}.Text().Print(&out, false)
+		OfResult(runcommand.Checked{Result: harness.Result{Verdict: v.Status.String(), Reason: v.Reason, Checks: v}}).Print(&out, false)
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		require.Equal(t, c.says, lines[:len(lines)-1], "without the counts at the end")
 	}
@@ -74,7 +75,7 @@ func TestOnlyFirstSkippedStepsArePrinted(t *testing.T) {
 	for step := range 10_000 {
 		missed = append(missed, fmt.Sprintf("step %d at 1s, kill leader: nobody leads", step+2))
 	}
-	Result{Result: harness.Result{Verdict: "unknown", Missed: missed}}.Text().Print(&out, false)
+	OfResult(runcommand.Checked{Result: harness.Result{Verdict: "unknown", Missed: missed}}).Print(&out, false)
 	golden.Equal(t, "missed", out.String())
 }
 
@@ -84,7 +85,7 @@ func TestDesignFindingIsNotCalledInvalid(t *testing.T) {
 	fine := checker.Verdict{Property: "linearizable register", Status: checker.Valid}
 	headline := func(parts ...checker.Verdict) string {
 		v := checker.Merge("run", parts...)
-		return Result{Result: harness.Result{Verdict: v.Status.String(), Checks: v}}.headline()
+		return headline(runcommand.Checked{Result: harness.Result{Verdict: v.Status.String(), Checks: v}})
 	}
 	require.Equal(t, "DESIGN FINDING", headline(fine, design))
 	require.Equal(t, "INVALID", headline(design, harm))
@@ -95,5 +96,5 @@ func TestTheRemedyPointsToSkippedSteps(t *testing.T) {
 	r := harness.Result{
 		Checks: checker.Verdict{Kind: checker.ThinEvidence}, Missed: []string{"step 2"}, Report: "report.html",
 	}
-	require.Contains(t, Result{Result: r}.operationsText().String(), "why the run skipped")
+	require.Contains(t, operationsText(runcommand.Checked{Result: r}).String(), "why the run skipped")
 }
