@@ -134,17 +134,20 @@ func TestSystemCheckRejectsTimeoutAsFailure(t *testing.T) {
 	require.NoError(t, os.WriteFile("value.yaml", []byte(wrongValue), 0o644))
 	wrong("value.yaml")
 
-	// A user's client that times out by itself, and reports that as a definite failure.
+	// A user's client that times out by itself, and reports that as a definite failure. It times out at once on the key
+	// that the trial sends to a paused node, and never on the others, so a slow node cannot change its answers.
 	require.NoError(t, os.WriteFile("client.py", []byte(`
 import http.client, json, sys
 for line in sys.stdin:
     asked = json.loads(line)
     try:
-        c = http.client.HTTPConnection(asked["ports"]["client"], timeout=0.3)
+        c = http.client.HTTPConnection(asked["ports"]["client"])
         if asked["f"] == "read":
             c.request("GET", "/" + asked["key"])
         else:
             c.request("PUT", "/" + asked["key"], json.dumps({"value": asked["value"]}))
+        if asked["key"].endswith("silence"):
+            raise TimeoutError("timed out")
         r = c.getresponse()
         print(json.dumps({"id": asked["id"], "is": "ok", "value": json.loads(r.read()).get("value")}), flush=True)
     except OSError as e:

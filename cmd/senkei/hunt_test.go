@@ -44,7 +44,8 @@ func quarry(t *testing.T, bug string) []string {
 func TestAHuntOnRealNodesReportsAViolation(t *testing.T) {
 	junit := filepath.Join(t.TempDir(), "junit.xml")
 
-	// The first run shows the bug. A larger budget would be spent on shrinking it.
+	// The first run shows the bug, and goes on past the budget on a slow machine. A larger budget would be spent on
+	// shrinking it.
 	code, stdout, stderr := senkei(append(quarry(t, "follower-answers"), "hunt", "--budget=45s", "--json", "--junit", junit)...)
 	require.Equal(t, cli.ExitInvalid, code, stderr)
 

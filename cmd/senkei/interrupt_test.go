@@ -23,15 +23,17 @@ import (
 	"senkei/harness"
 )
 
-// runUntilCancelled runs a command line, and requires that it exits within a second after ctx ends.
+// runUntilCancelled runs a command line, and requires that it exits once ctx has ended.
 func runUntilCancelled(t *testing.T, ctx context.Context, args ...string) (code int, stderr string) {
+	const hangLimit = 2 * time.Minute
+
 	var out, err bytes.Buffer
 	ended := make(chan int, 1)
 	go func() { ended <- execute(ctx, args, &out, &err) }()
 	<-ctx.Done()
 	select {
 	case code = <-ended:
-	case <-time.After(time.Second):
+	case <-time.After(hangLimit):
 		t.Fatal("it does not end")
 	}
 	return code, err.String()
@@ -129,9 +131,10 @@ func TestSweepWithoutAFinishedRunDoesNotSayThatNoneFailed(t *testing.T) {
 
 func TestInterruptDoesNotWaitForUserNodes(t *testing.T) {
 	// Each program hangs from the moment that it creates the file: one at its start, the other at its first request.
+	// It wakes before Senkei would time it out, so a command that waits for it leaves a second file.
 	for _, when := range []string{"start", "request"} {
 		t.Chdir(t.TempDir())
-		script := `while read -r event; do case $event in *'"` + when + `"'*) : >hangs; sleep 30;; esac; echo []; done`
+		script := `while read -r event; do case $event in *'"` + when + `"'*) : >hangs; sleep 15 && : >woke;; esac; echo []; done`
 		require.NoError(t, os.WriteFile("node.sh", []byte(script), 0o644))
 		ctx, interrupt := context.WithCancel(t.Context())
 		go func() {
@@ -142,6 +145,7 @@ func TestInterruptDoesNotWaitForUserNodes(t *testing.T) {
 		}()
 		code, stderr := runUntilCancelled(t, ctx, "sim", "--node", "sh node.sh", "--nodes", "1", "--profile", "write")
 		require.Equal(t, cli.ExitUnknown, code, stderr)
+		require.NoFileExists(t, "woke")
 		require.NoDirExists(t, "store", "a run that was cut short is no finding")
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -244,6 +247,14 @@ func TestRunCanBeViewedAndRechecked(t *testing.T) {
 }
 
 func TestFaultsShowsRuntimeSupport(t *testing.T) {
+	// A real daemon may be absent, or too busy to answer in time. This one shares our files, but not our processes, so
+	// it offers no clock faults.
+	daemon := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"CpuCfsQuota": true, "MemoryLimit": true, "Name": "volume", "Mountpoint": "."}`)
+	}))
+	defer daemon.Close()
+	t.Setenv("DOCKER_HOST", "tcp://"+daemon.Listener.Addr().String())
+
 	s := newTranscript(t)
 	out, _ := s.senkei(0, "faults")
 	for line := range strings.Lines(out) {
