@@ -296,7 +296,7 @@ var (
 		case "loss", "duplicate", "reorder", "corrupt":
 			return percentage(kind, anyRoute.Draw(t, kind), rapid.IntRange(1, 100).Draw(t, "percent"))
 		default:
-			panic("no kind " + kind)
+			panic("anyFault needs a case for the kind " + kind)
 		}
 	})
 	anyTime = rapid.Map(rapid.Int64Range(0, int64(timeMax)),

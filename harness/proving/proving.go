@@ -41,7 +41,7 @@ const (
 	recoveryPollInterval = 50 * time.Millisecond
 )
 
-var errNoProbe = errors.New("nothing looks for it but what injects it")
+var errNoProbe = errors.New("the fault cannot be confirmed, because its type has no Probe method: implement nemesis.Probed")
 
 // The function Faults tries out the examples of each fault kind (see nemesis.Kind.Steps), one at a time, and
 // passes each result to report right away. An example that needs a capability the cluster lacks is reported
