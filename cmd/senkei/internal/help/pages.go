@@ -2,6 +2,7 @@ package help
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
@@ -55,8 +56,12 @@ func ReadPage(topic string) (text []byte, ok bool) {
 }
 
 // pageSection returns the section of a Markdown page that has the given anchor, with its subsections. If there is none,
-// it returns the whole page.
+// it returns the whole page, and says so below it.
 func pageSection(page, anchor string) string {
+	if anchor == "" {
+		return page
+	}
+
 	var section strings.Builder
 	level := 0 // of the section's heading, once it is found
 	isInCode := false
@@ -70,7 +75,7 @@ func pageSection(page, anchor string) string {
 			if len(marks) <= level {
 				break
 			}
-			if level == 0 && anchor != "" && AnchorOf(title) == anchor {
+			if level == 0 && AnchorOf(title) == anchor {
 				level = len(marks)
 			}
 		}
@@ -79,7 +84,11 @@ func pageSection(page, anchor string) string {
 			section.WriteString(line)
 		}
 	}
-	return cmp.Or(section.String(), page)
+
+	if level == 0 {
+		return fmt.Sprintf("%s\nThis page has no section %q. `senkei help README` says what the other pages cover.\n", page, anchor)
+	}
+	return section.String()
 }
 
 var (

@@ -11,6 +11,6 @@ func TestHelpPrintsOnlyTheSectionThatALinkNames(t *testing.T) {
 	const page = "# Title\n" + section + "## Next\n"
 
 	require.Equal(t, section, pageSection(page, "use-tls-or-not"))
-	require.Equal(t, page, pageSection(page, "a-comment"))
+	require.Contains(t, pageSection(page, "a-comment"), page+"\nThis page has no section")
 	require.Equal(t, page, pageSection(page, ""))
 }
