@@ -26,7 +26,7 @@ import (
 // Judge computes the verdict of a run from the files in dir alone, and writes result.json, report.html and
 // timeline.html there.
 //
-// It checks the following, in this order. If several are violated, the verdict reports the first.
+// It checks the following. If several are violated, the verdict reports the first.
 //
 //   - No acknowledged write was lost.
 //   - The workload's own property holds. If that is linearizability, Porcupine checks it too; see [SecondOpinion].
@@ -268,7 +268,7 @@ func (t Test) spoiltVerdict() (unknown checker.Verdict, isSpoilt bool) {
 // listsViolations names the checks whose parts are violations, and not expectations.
 var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
 
-// checkProperties returns the verdicts of the checks that do not depend on the workload.
+// checkProperties returns the verdicts of the run's checks other than the workload's own property.
 func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
 	var all []checker.Verdict
 	for _, p := range j.properties {

@@ -109,16 +109,16 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 	return sys, o.Check(sys)
 }
 
-// NewRunner builds the store, and returns a runner that records in the folder store, and reports its steps to out. The
+// NewRunner builds the store, and returns a runner that records under resultsDir, and reports its steps to out. The
 // caller checks the run itself, passes it to the runner's Keep, and closes the runner.
 //
 // Only a simulation of Go programs uses recheck. Its Keep replays a failed run and compares it with real processes, so it
 // has further runs to check.
 func (r *Prepared) NewRunner(
-	ctx context.Context, store string, out io.Writer, recheck experiment.Judge,
+	ctx context.Context, resultsDir string, out io.Writer, recheck experiment.Judge,
 ) (experiment.Runner, error) {
 	options := experiment.Options{
-		Store: store, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
+		Store: resultsDir, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
 	}
 
 	runtime := traits.Of(r.Runtime.Name)
