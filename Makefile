@@ -84,7 +84,7 @@ test-linearizable: build ## run a cluster under faults, and check its history
 hunt: build ## play every attack on the reference store for five minutes (RUNTIME SEED BUG)
 	bin/senkei hunt --runtime $(RUNTIME) $(if $(SEED),--seed $(SEED)) $(if $(BUG),--bug $(BUG))
 
-demo: build ## put a known bug into the node and see it found
+demo: build ## put a built-in bug into the reference store and see it found
 	@bin/senkei demo --runtime $(RUNTIME) $(if $(SEED),--seed $(SEED)); \
 	code=$$?; [ $$code -eq 1 ] || { echo "demo: the violation was not found (exit code $$code)"; exit 1; }
 	@go run ./internal/dev/democheck store/latest
@@ -209,7 +209,7 @@ test-images: build ## start foreign stores from images like the official ones, a
 test-crashes: ## kill Senkei at 20 moments of a storm, heal, and look for what is left
 	SENKEI_CRASHES=20 go test -count=1 -timeout 45m -v -run TestAStormThatIsKilled ./cmd/senkei
 
-test-generated: ## judge stores with generated defects, and count the verdicts (SEEDS=1-10000 KEEP=DIR)
+test-generated: ## check stores with generated defects, and count the verdicts (SEEDS=1-10000 KEEP=DIR)
 	go test -C internal/dev/defects -vet=off -timeout 0 -run TestGeneratedStores $(TESTFLAGS) -seeds $(SEEDS) \
 		$(if $(KEEP),-v -keep "$(abspath $(KEEP))")
 
@@ -265,10 +265,10 @@ bench-memory: build bin/senkei-bench ## watch memory and disk of a node over a m
 bench-checker: bin/senkei-bench ## measure the checker beside Porcupine (BENCH=flags)
 	bin/senkei-bench checker $(BENCH)
 
-bench-history: build bin/senkei-bench ## measure reading and judging of long histories (BENCH=flags)
+bench-history: build bin/senkei-bench ## measure reading and checking of long histories (BENCH=flags)
 	bin/senkei-bench history $(BENCH)
 
-bench-isolation: build bin/senkei-bench ## measure reading and judging of transactions (BENCH=flags)
+bench-isolation: build bin/senkei-bench ## measure reading and checking of transactions (BENCH=flags)
 	bin/senkei-bench isolation $(BENCH)
 
 bench-sim: build bin/senkei-bench ## measure simulated Go stores beside local processes (BENCH=flags)

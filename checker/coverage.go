@@ -56,9 +56,9 @@ func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 func Unproven(operations, succeeded int) string {
 	switch {
 	case operations == 0:
-		return "the history holds no operation, so there is nothing to judge"
+		return "the history holds no operation, so there is nothing to check"
 	case succeeded == 0:
-		return "no operation succeeded, so there is nothing to judge"
+		return "no operation succeeded, so there is nothing to check"
 	default:
 		return ""
 	}

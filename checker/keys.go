@@ -38,7 +38,7 @@ func MergeKeys(name string, parts ...Verdict) Verdict {
 	}
 	v.Summary += fmt.Sprintf("; %d of %d keys %s broken: %s", len(broken), len(parts), verb, ListKeys(broken))
 	if undecided > 0 {
-		v.Summary += fmt.Sprintf("; %d could not be judged", undecided)
+		v.Summary += fmt.Sprintf("; %d could not be checked", undecided)
 	}
 	return v
 }

@@ -31,7 +31,7 @@ func TestSummaryListsBrokenKeys(t *testing.T) {
 		{verdicts("k", 12, 12), "the history is not linearizable; 1 of 12 keys is broken: k0"},
 		{verdicts("", 1, 1), "the history is not linearizable"},
 		{append(verdicts("k", 11, 5), unknown),
-			"the history is not linearizable; 3 of 12 keys are broken: k0, k5, k10; 1 could not be judged"},
+			"the history is not linearizable; 3 of 12 keys are broken: k0, k5, k10; 1 could not be checked"},
 		{verdicts("", 400, 2), "the history is not linearizable; 200 of 400 keys are broken: 0, 2, 4, 6, " +
 			"8, 10, 12, 14, 16, 18 and 190 more"},
 		{verdicts("", 12, 3)[1:3], "the history is linearizable"},

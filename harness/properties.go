@@ -295,7 +295,7 @@ func invariants(r Recorded) (checker.Property, error) {
 		if r.Test.LivenessUnjudged {
 			return checker.Verdict{
 				Status: checker.Valid,
-				Reason: "Liveness was not judged, because too many disks were lost while the members changed.",
+				Reason: "Liveness was not checked, because too many disks were lost while the members changed.",
 			}
 		}
 		return checker.Verdict{Status: checker.Valid}

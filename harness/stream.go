@@ -19,7 +19,7 @@ func IsLong(path string) bool { return formats.Weight(path) > pipeline.StreamAbo
 // ErrNotLong is the error with which [JudgeLong] declines to stream a history file. It has nothing to do with
 // the file's length. A typical cause is that the events are out of order. The caller should load the whole file
 // and use JudgeHistory instead.
-var ErrNotLong = errors.New("the history has to be judged as a whole")
+var ErrNotLong = errors.New("the history has to be checked as a whole")
 
 // JudgeHistory checks the history h against a property. It needs no run directory.
 //

@@ -264,7 +264,7 @@ func (a *Assembler) ignoreKnown(name string, e *Event) {
 	if slices.Contains(a.options.Ignore, name) {
 		return
 	}
-	remedy := "No model judges it; "
+	remedy := "No model checks it; "
 	if e.Type == typeFail && Func(e.F) == CAS {
 		remedy = observedRemedy
 	}

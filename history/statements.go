@@ -223,7 +223,7 @@ func microsOf(op *Op) ([]Micro, error) {
 		return nil, nil
 	}
 	return nil, fmt.Errorf("the %s is a statement of a transaction, which can only read, write, append and delete "+
-		"single values; to judge each operation alone, pass --ignore with the name of the transaction id", op.In)
+		"single values; to check each operation alone, pass --ignore with the name of the transaction id", op.In)
 }
 
 // outcomeOf returns the outcome of the transaction that the statements in g form. A final commit or rollback

@@ -57,6 +57,6 @@ func (a *Assembler) reportTimeOrder() {
 	if o.count > 1 {
 		subject = fmt.Sprintf("%d events are in a different order than their times say", o.count)
 	}
-	a.Note("%s. Senkei judged the order in the file. "+
+	a.Note("%s. Senkei used the order in the file. "+
 		"If clients were logged separately and their clocks agree, pass --order time.", subject)
 }

@@ -20,7 +20,7 @@ const (
 func Bank() Workload {
 	return Workload{
 		Name:      "bank",
-		Summary:   "transfers between accounts and reads of all balances, judged as a linearizable bank",
+		Summary:   "transfers between accounts and reads of all balances, checked as a linearizable bank",
 		Object:    history.OnBank,
 		Functions: []history.Func{history.Transfer, history.Read},
 		Property:  emptyBank(),

@@ -15,7 +15,7 @@ const addendMax = 5
 func Counter() Workload {
 	return Workload{
 		Name:      "counter",
-		Summary:   "additions to counters and reads of the sum, judged as a linearizable counter",
+		Summary:   "additions to counters and reads of the sum, checked as a linearizable counter",
 		Object:    history.OnCounter,
 		Functions: []history.Func{history.Add, history.Read},
 		Property:  specs.Counter.Property,

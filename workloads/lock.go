@@ -14,7 +14,7 @@ import (
 // release the lock. The workload suspects this when many acquires in a row have failed although no client is
 // known to hold the lock. It then has an arbitrary client release the lock.
 func Lock() Workload {
-	return lockWorkload("lock", "acquisitions and releases of locks, judged as a linearizable mutex",
+	return lockWorkload("lock", "acquisitions and releases of locks, checked as a linearizable mutex",
 		history.OnLock, specs.Mutex.Property)
 }
 
@@ -22,7 +22,7 @@ func Lock() Workload {
 // the release.
 func FencedLock() Workload {
 	return lockWorkload("fenced-lock",
-		"acquisitions of locks that give growing tokens, and releases, judged as a linearizable fenced lock",
+		"acquisitions of locks that give growing tokens, and releases, checked as a linearizable fenced lock",
 		history.OnFencedLock, specs.FencedLock.Property)
 }
 
@@ -30,7 +30,7 @@ func FencedLock() Workload {
 // instead of releasing it.
 func Lease() Workload {
 	return lockWorkload("lease",
-		"acquisitions of locks that expire, with growing tokens, and releases, judged as a linearizable lease",
+		"acquisitions of locks that expire, with growing tokens, and releases, checked as a linearizable lease",
 		history.OnLease, specs.Lease.Property)
 }
 

@@ -15,7 +15,7 @@ import (
 func Log() Workload {
 	return Workload{
 		Name:      "log",
-		Summary:   "appends that return an offset and polls from one, judged as a linearizable log",
+		Summary:   "appends that return an offset and polls from one, checked as a linearizable log",
 		Object:    history.OnLog,
 		Functions: []history.Func{history.Append, history.Poll},
 		Property:  specs.Log.Property,

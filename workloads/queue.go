@@ -11,7 +11,7 @@ import (
 func Queue() Workload {
 	return Workload{
 		Name:      "queue",
-		Summary:   "enqueues, dequeues and a drain at the end, judged as a linearizable queue of any order",
+		Summary:   "enqueues, dequeues and a drain at the end, checked as a linearizable queue of any order",
 		Object:    history.OnQueue,
 		Functions: []history.Func{history.Enqueue, history.Dequeue},
 		Spares:    []history.Func{history.Drain},

@@ -23,7 +23,7 @@ import (
 func Register() Workload {
 	return Workload{
 		Name:      "register",
-		Summary:   "reads, writes and compare-and-set of single keys, judged as a linearizable register",
+		Summary:   "reads, writes and compare-and-set of single keys, checked as a linearizable register",
 		Object:    history.OnRegister,
 		Functions: []history.Func{history.Read, history.Write, history.CAS},
 		Spares:    []history.Func{history.CAS},

@@ -14,7 +14,7 @@ import (
 func Session() Workload {
 	return Workload{
 		Name:      "session",
-		Summary:   "reads and writes by clients that go from node to node, judged by the session guarantees",
+		Summary:   "reads and writes by clients that go from node to node, checked against the session guarantees",
 		Object:    history.OnRegister,
 		Functions: []history.Func{history.Read, history.Write},
 		Property:  consistency.Sessions(),

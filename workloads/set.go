@@ -9,21 +9,21 @@ import (
 // Set returns a workload, modeled on Jepsen's set-full, in which clients add elements to sets and
 // read whole sets.
 func Set() Workload {
-	return collectionWorkload("set", "additions of elements and reads of whole sets, judged as a linearizable set",
+	return collectionWorkload("set", "additions of elements and reads of whole sets, checked as a linearizable set",
 		history.OnSet, history.Add, Options.value, specs.Set.Property)
 }
 
 // ListAppend returns a workload in which clients append to lists and read whole lists. It is Elle's
 // list-append without transactions.
 func ListAppend() Workload {
-	return collectionWorkload("list-append", "appends to lists and reads of the whole, judged as a linearizable list",
+	return collectionWorkload("list-append", "appends to lists and reads of the whole, checked as a linearizable list",
 		history.OnList, history.Append, Options.value, specs.List.Property)
 }
 
 // Append returns a workload in which clients append to strings and read whole strings.
 func Append() Workload {
 	return collectionWorkload("append",
-		"appends to texts and reads of the whole, judged as a linearizable key-value store",
+		"appends to texts and reads of the whole, checked as a linearizable key-value store",
 		history.OnText, history.Append, Options.text, specs.KV.Property)
 }
 

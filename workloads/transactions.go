@@ -171,7 +171,7 @@ func drawMixedTxn(change history.Func) func(*transactions, *rand.Rand) []history
 // them. Reading a list reveals the order of the appends to it, so the checker does not have to guess the
 // order of writes.
 func TxnAppend() Workload {
-	return transactional("txn-append", "transactions that append to lists and read them, judged by an isolation level",
+	return transactional("txn-append", "transactions that append to lists and read them, checked against an isolation level",
 		drawMixedTxn(history.Append))
 }
 
@@ -179,7 +179,7 @@ func TxnAppend() Workload {
 // registers.
 func TxnRegister() Workload {
 	return transactional("txn-register",
-		"transactions that write registers and read them, judged by an isolation level", drawMixedTxn(history.Write))
+		"transactions that write registers and read them, checked against an isolation level", drawMixedTxn(history.Write))
 }
 
 // WriteSkew returns a workload in which each transaction reads a pair of registers and writes one
@@ -187,7 +187,7 @@ func TxnRegister() Workload {
 // serializability does not.
 func WriteSkew() Workload {
 	return transactional("write-skew",
-		"transactions that read two registers and write one of them, judged by an isolation level", drawWriteSkewTxn)
+		"transactions that read two registers and write one of them, checked against an isolation level", drawWriteSkewTxn)
 }
 
 // drawWriteSkewTxn generates a transaction that reads a pair of keys and writes one of them. If Options.Reads
@@ -212,7 +212,7 @@ func drawWriteSkewTxn(t *transactions, rng *rand.Rand) []history.Micro {
 // which snapshot isolation forbids. The keys hold lists, which reveal the order of their updates.
 func LongFork() Workload {
 	return transactional("long-fork",
-		"transactions that append to one list or read several, judged by an isolation level", drawLongForkTxn)
+		"transactions that append to one list or read several, checked against an isolation level", drawLongForkTxn)
 }
 
 func drawLongForkTxn(t *transactions, rng *rand.Rand) (all []history.Micro) {

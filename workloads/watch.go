@@ -11,7 +11,7 @@ import (
 func VersionedRegister() Workload {
 	w := Register()
 	w.Name = "versioned-register"
-	w.Summary = "the same, with the revisions that the store reports: judged as a linearizable versioned register"
+	w.Summary = "the same, with the revisions that the store reports: checked as a linearizable versioned register"
 	w.Property = specs.VersionedRegister.Property
 	w.Timeline = nil
 	return w

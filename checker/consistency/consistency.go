@@ -133,7 +133,7 @@ func (j Judgement) Of(model string) Verdict {
 			return v
 		}
 	}
-	return Verdict{Model: model, Reason: "it was not judged"}
+	return Verdict{Model: model, Reason: "it was not checked"}
 }
 
 // noneHolds is the text that the methods Strongest and Summary return if no model is known to hold.

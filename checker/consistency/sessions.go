@@ -28,7 +28,7 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 		return checker.Verdict{
 			Property: s.Name(),
 			Summary:  checker.NothingProved,
-			Reason:   "session guarantees are judged of reads, writes and compare-and-sets of registers only",
+			Reason:   "session guarantees are checked for reads, writes and compare-and-sets of registers only",
 		}
 	}
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)

@@ -84,7 +84,7 @@ func (r Replicas) Check(
 	case l.doubt:
 		return checker.Verdict{
 			Property: propertyName, Key: key, Summary: checker.NothingProved,
-			Reason: fmt.Sprintf("key %s: whether a change is lost for good could not be judged in the time given",
+			Reason: fmt.Sprintf("key %s: whether a change is lost for good could not be checked in the time given",
 				history.ShowKey(key)),
 		}
 	case core == nil:

@@ -72,7 +72,7 @@ func Check(ctx context.Context, h *txn.History, o Options) (*Result, error) {
 	result.Report = result.exam.Report(ctx, level)
 	if normalizeName(o.Level) == "repeatable-read" {
 		result.Notes = append(slices.Clip(result.Notes),
-			"repeatable read is judged as serializability, from which Adya's "+
+			"repeatable read is checked as serializability, from which Adya's "+
 				"definition differs only in predicate reads; PostgreSQL's repeatable read is --level "+
 				"snapshot-isolation")
 	}
@@ -95,7 +95,7 @@ func checkModel(h *txn.History, model string) error {
 	hasValues := len(h.Versions) > 0 // a history without values fits either model
 	switch {
 	case model != "" && !IsModel(model):
-		return fmt.Errorf("--model %s: an isolation level is judged on %s or %s", model, registerModel, listModel)
+		return fmt.Errorf("--model %s: an isolation level is checked on %s or %s", model, registerModel, listModel)
 	case model == registerModel && h.Lists:
 		return fmt.Errorf("--model %s: the transactions work on lists; choose %s", model, listModel)
 	case model == listModel && !h.Lists && hasValues:

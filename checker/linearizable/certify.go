@@ -60,7 +60,7 @@ func certifyKey(property certifiable, key string, ops []history.Op, v checker.Ve
 	case v.Status == checker.Valid:
 		return certificate.Undecided(key, "it is valid, but the checker kept no order that shows it")
 	default:
-		return certificate.Undecided(key, cmp.Or(v.Reason, "it was not judged"))
+		return certificate.Undecided(key, cmp.Or(v.Reason, "it was not checked"))
 	}
 }
 

@@ -32,7 +32,7 @@ func TestCertificateClaimsOnlyProvenKeys(t *testing.T) {
 	require.Equal(t, certificate.Certificate{Model: "register", History: certificate.Digest(h), Keys: []certificate.Key{
 		{Key: "broken", Status: certificate.Invalid, Violation: &certificate.Violation{Cut: 3, Core: []int{1}}},
 		certificate.Undecided("late", "there was no time"),
-		certificate.Undecided("never asked", "it was not judged"),
+		certificate.Undecided("never asked", "it was not checked"),
 		certificate.Undecided("not shown", "it is valid, but the checker kept no order that shows it"),
 		{Key: "nothing happened", Status: certificate.Valid},
 		{Key: "shown", Status: certificate.Valid, Order: []int{0}},

@@ -47,7 +47,7 @@ func (l linearizable) Check(ctx context.Context, h history.History, lim checker.
 // unknownReason returns the reason and the remedy for an Unknown verdict. The reason names the key, says which budget
 // ran out, and reports how far the search got. Setup steps are not counted as operations.
 func (l linearizable) unknownReason(key string, operations, steps int, out outcome) (string, checker.Remedy) {
-	text := fmt.Sprintf("key %s: %d operations could not be judged in the time given", keyName(key), operations)
+	text := fmt.Sprintf("key %s: %d operations could not be checked in the time given", keyName(key), operations)
 	remedy := checker.MoreTime
 	switch out.Answer {
 	case engine.Undecided, engine.Silent:

@@ -128,7 +128,7 @@ func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (runcommand.Ch
 		return runcommand.Checked{}, usage.Errorf("%s is a run, which has its own settle time; omit --settle", dir)
 	}
 	if f.model != "" || f.report.Path != "" || f.historyFlags.anySet() {
-		return runcommand.Checked{}, usage.Errorf("%s is a run: it is judged by its workload, and has a report. "+
+		return runcommand.Checked{}, usage.Errorf("%s is a run: it is checked according to its workload, and has a report. "+
 			"Omit --model, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
 			"--map, --ignore, --unpack-ratio and --initial, which are for history files", dir)
 	}
@@ -157,7 +157,7 @@ func (f checkFlags) request(cmd *cobra.Command) (req pipeline.Request, err error
 		return req, err
 	}
 	if f.model != "" {
-		return req, usage.Errorf("--workload and --model both choose how to judge a history file; pass only one")
+		return req, usage.Errorf("--workload and --model both choose how to check a history file; pass only one")
 	}
 	w, err := usage.FindWorkload(f.workload)
 	if err != nil {

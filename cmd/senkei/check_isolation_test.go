@@ -216,7 +216,7 @@ func TestTransactionalRunGetsACertificate(t *testing.T) {
 		{`{"ended":"2026-01-02T03:04:05Z","workload":"txn-append"}`, takenBack, 1, 0, "strict-serializable: violated"},
 		{
 			`{"ended":"2026-01-02T03:04:05Z","workload":"txn-append","crash":"keeps-acknowledged"}`, takenBack, 0, 2,
-			"strict-serializable: unknown: the run was judged without",
+			"strict-serializable: unknown: the run was checked without",
 		},
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "test.json"), []byte(row.test), 0o600))

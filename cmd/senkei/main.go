@@ -108,7 +108,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		printError("See `senkei --help`, or `senkei COMMAND --help`.\n")
 		return cli.ExitUsage
 	case errors.Is(err, harness.ErrCheckTimeout), errors.Is(err, harness.ErrInterrupted), cancelled:
-		printError("UNKNOWN: not judged; no file was changed.\n")
+		printError("UNKNOWN: not checked; no file was changed.\n")
 		return cli.ExitUnknown
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):
 		printError("")

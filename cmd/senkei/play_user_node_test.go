@@ -55,7 +55,7 @@ func TestUserNodesRunInThePlayer(t *testing.T) {
 	require.Contains(t, browsertest.Eval[string](tab, `document.getElementById("logs").textContent`), "write x 1")
 	tab.Do(chromedp.KeyEvent("t"))
 	require.Contains(t, browsertest.Eval[string](tab, `document.getElementById("trouble").textContent`),
-		"only the reference node can do that")
+		"only the reference store can do that")
 	tab.Picture("own.png", chromedp.FullScreenshot(100))
 }
 

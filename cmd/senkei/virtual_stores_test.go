@@ -98,7 +98,7 @@ func TestARunOfAnotherArchitectureSaysSo(t *testing.T) {
 	record.Build = "another"
 	require.NoError(t, harness.WriteJSON(dir.Simulation(), record))
 	machines := fmt.Sprintf("the run was recorded on %v, and this machine is %v.", record.Machine, launch.ThisMachine())
-	warning, cause := "may take another course here: "+machines, "The machine may be the cause: "+machines
+	warning, cause := "may run differently here: "+machines, "The machine may be the cause: "+machines
 	run := func(code int, command string, flags ...string) string {
 		out := s.run(code, append([]string{command, string(dir)}, flags...)...)
 		out = strings.Join(strings.Fields(out), " ")
@@ -115,7 +115,7 @@ func TestARunOfAnotherArchitectureSaysSo(t *testing.T) {
 	record.Digest = "another"
 	require.NoError(t, harness.WriteJSON(dir.Simulation(), record))
 	require.Contains(t, run(1, "replay"), cause)
-	require.Contains(t, run(0, "why", "--budget=1h"), "took another course, but failed alike")
+	require.Contains(t, run(0, "why", "--budget=1h"), "ran differently, but failed in the same way")
 	run(1, "shrink", "--runs=1")
 
 	run(1, "replay", "--seeds")

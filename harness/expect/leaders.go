@@ -116,6 +116,6 @@ func (r runData) tooFewAnswers(from, to time.Duration) checker.Verdict {
 		return unknown("no node answered between %s and %s: leave at least one node running",
 			formatTime(from), formatTime(to))
 	}
-	return unknown("the nodes answered only %d times between %s and %s, too few to judge: make the step longer",
+	return unknown("the nodes answered only %d times between %s and %s, too few to check: make the step longer",
 		answers, formatTime(from), formatTime(to))
 }

@@ -59,7 +59,7 @@ func Decode(r io.Reader) ([]Observation, error) {
 			return nil, broken
 		}
 		if len(all) == observationsMax {
-			return nil, fmt.Errorf("line %d: more than %d observations: judge a shorter run", n, observationsMax)
+			return nil, fmt.Errorf("line %d: more than %d observations: check a shorter run", n, observationsMax)
 		}
 		var o Observation
 		if err := json.Unmarshal(lines.Bytes(), &o); err != nil {

@@ -122,7 +122,7 @@ func (p *Player) validate(a Action) error {
 	}
 	own := p.node.New != nil
 	if a.Do == simulation.TimeOut && own {
-		return errors.New("only Senkei's own node supports forcing an election timeout")
+		return errors.New("only the reference store supports forcing an election timeout")
 	}
 	if isIntervention(a) {
 		return a.intervention(0).Check()

@@ -135,7 +135,7 @@ func (r Report) reproduction() string {
 		"If it is not attached, ask the author of this report for it.\n")
 	folder := "an empty folder"
 	if r.Bug != "" {
-		fmt.Fprintf(&out, "\nThe bug %s was put into Senkei's own node on purpose. To build such a node, you need Go.\n", textfmt.EscapeMarkdown(r.Bug))
+		fmt.Fprintf(&out, "\nThe bug %s was put into the reference store on purpose. To build the store with it, you need Go.\n", textfmt.EscapeMarkdown(r.Bug))
 	}
 	isSimulated := r.Runtime == "virtual"
 	needsSources := r.System != "node" && (isSimulated || slices.Contains(r.Programs, "go"))

@@ -37,7 +37,7 @@ func TestBugReportIncludesFiles(t *testing.T) {
 }
 
 func TestBugReportStatesIsolationPromise(t *testing.T) {
-	const judged = "Transactions ask for repeatable-read, for which postgresql promises strong snapshot isolation. They are judged by another level: serializability."
+	const judged = "Transactions ask for repeatable-read, for which postgresql promises strong snapshot isolation. They are checked against another level: serializability."
 	r := Report{System: "postgresql", Judged: judged, Verdict: checker.Verdict{Status: checker.Invalid}}
 	require.Contains(t, Markdown(r), "\n"+judged+"\n")
 	require.Contains(t, words(t, written(t, r), "masthead"), judged)

@@ -83,7 +83,7 @@ func splitSummary(summary string) (headline, detail string) {
 
 var unknownAdvice = []string{
 	"Unknown is not a pass: nothing was proved, neither for the system nor against it.",
-	"If the check ran out of time or memory, judge the same history again with larger limits, or run with fewer operations per key: the search grows with the operations that overlap.",
+	"If the check ran out of time or memory, check the same history again with larger limits, or run with fewer operations per key: the search grows with the operations that overlap.",
 	"If the run proved too little, look at the counts and the faults below for what never succeeded or was never in force, and run longer, with gentler faults or with more clients.",
 }
 

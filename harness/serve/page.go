@@ -56,7 +56,7 @@ func formatBytes(n int64) string {
 
 // stateLabels maps values of Run.State to the names that pages display. (URLs use the values themselves.) A
 // state that is not listed is displayed unchanged.
-var stateLabels = map[string]string{Going: "running", Unfinished: "interrupted", Unjudged: "not judged"}
+var stateLabels = map[string]string{Going: "running", Unfinished: "interrupted", Unjudged: "not checked"}
 
 // serveError responds with a page that names the problem and suggests a remedy.
 func serveError(w http.ResponseWriter, status int, title, advice string) {

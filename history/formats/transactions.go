@@ -63,7 +63,7 @@ func (in *textStream) transactionalFormat(o Options) *Transactional {
 func (in *textStream) decodeTransactional(format *Transactional, o Options) (*File, error) {
 	switch {
 	case !o.Untimed:
-		return nil, history.NewLineError(0, "the file is %s, which has no times; judge it by an isolation level",
+		return nil, history.NewLineError(0, "the file is %s, which has no times; check it against an isolation level",
 			format.Name)
 	case o.Keyed || o.Order != history.AsIs:
 		return nil, history.NewLineError(0, "the file is %s, which has neither times nor indexes nor keyed values; "+

@@ -78,7 +78,7 @@ func (t *table) describeUnused(r role, f history.Func) (what, remedy string) {
 	}
 	if r != roleStatus {
 		return "the " + r.String() + " in rows of " + string(f),
-			"No model judges it; if it is irrelevant, pass --ignore " + r.String() + "."
+			"No model checks it; if it is irrelevant, pass --ignore " + r.String() + "."
 	}
 	column := t.column[t.outcomeRole()] // see interpreter.mayDenyFinding and interpreter.mayDenySwap
 	choice := "the key was absent, pass " + columnsFlag(t.header, roleFound, column)

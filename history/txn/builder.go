@@ -138,7 +138,7 @@ func (b *Builder) checkWriteFunc(f history.Func, line int) error {
 	}
 	if b.writeFunc != f {
 		return history.NewLineError(line, "this transaction works on %ss, but those before it on %ss; "+
-			"judge a history of both with --model store", objectNouns[f], objectNouns[b.writeFunc])
+			"check a history of both with --model store", objectNouns[f], objectNouns[b.writeFunc])
 	}
 	return nil
 }

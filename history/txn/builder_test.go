@@ -103,8 +103,8 @@ func TestListReadFlaws(t *testing.T) {
 
 func TestBuilderErrors(t *testing.T) {
 	for want, events := range map[string][]txn.Event{
-		"line 2: this transaction works on lists, but those before it on registers; judge a history of both with --model store": {newEvent(t, "0", "ok", `[["w","x",1]]`), newEvent(t, "0", "ok", `[["append","x",1]]`)},
-		"line 2: this transaction works on registers, but those before it on lists; judge a history of both with --model store": {newEvent(t, "0", "ok", `[["append","x",1]]`), newEvent(t, "0", "ok", `[["r","y",1]]`)},
+		"line 2: this transaction works on lists, but those before it on registers; check a history of both with --model store": {newEvent(t, "0", "ok", `[["w","x",1]]`), newEvent(t, "0", "ok", `[["append","x",1]]`)},
+		"line 2: this transaction works on registers, but those before it on lists; check a history of both with --model store": {newEvent(t, "0", "ok", `[["append","x",1]]`), newEvent(t, "0", "ok", `[["r","y",1]]`)},
 		"line 2: process 0 begins a transaction while its transaction of line 1 is open; if the client gave that up, end it with an event of type info, else give each concurrent transaction a client of its own": {
 			newEvent(t, "0", "invoke", `[["w","x",1]]`), newEvent(t, "0", "invoke", `[["w","x",2]]`)},
 		"line 2: process 0 ends a transaction that differs from the one that it began on line 1; make both the same": {

@@ -151,7 +151,7 @@ func (h *History) applyInitialLists(values []history.Value, index versionIndex) 
 		for element := range list.Elements() {
 			v := index.version(int32(k), element)
 			if element == history.Absent || h.Versions[v].Writer != Nobody || slices.Contains(h.Initial[k], v) {
-				return fmt.Errorf("the element %s of %s is null or not unique; judge such a history with --model store",
+				return fmt.Errorf("the element %s of %s is null or not unique; check such a history with --model store",
 					element, history.ShowKey(h.Keys[k]))
 			}
 			h.Initial[k] = append(h.Initial[k], v)

@@ -55,7 +55,7 @@ func NewJob(c campaign.Campaign, numbers campaign.Numbers, o Options) (*batchv1.
 			"or put them into a campaign of their own", len(text), campaignBytesMax)
 	}
 	if c.Histories != nil {
-		return nil, fmt.Errorf("histories are files of this machine: judge them here, in a campaign of their own")
+		return nil, fmt.Errorf("histories are files of this machine: check them here, in a campaign of their own")
 	}
 	name, n := campaign.JobName(c), int32(len(numbers))
 	labels := map[string]string{"app.kubernetes.io/name": "senkei", "app.kubernetes.io/instance": name}

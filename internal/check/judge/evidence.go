@@ -193,7 +193,7 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 		return reason, checker.MoreRules
 	}
 	if e.succeeded == 0 && e.transactions > 0 && e.transactions == e.Counts.Total() {
-		return "no transaction committed, so there is nothing to judge", ""
+		return "no transaction committed, so there is nothing to check", ""
 	}
 	if reason := checker.Unproven(e.Counts.Total(), e.succeeded); reason != "" {
 		return reason, ""

@@ -95,7 +95,7 @@ func certifyLevel(ctx context.Context, h history.History, level isolation.Level,
 		return nil, err
 	}
 	if whole.Verdict == checker.Invalid && v.Status == checker.Valid {
-		const reason = "the run was judged without transactions that read writes a crash may roll back, " +
+		const reason = "the run was checked without transactions that read writes a crash may roll back, " +
 			"but a certificate covers the whole history"
 		whole.Decisive = []isolation.Verdict{{Level: level, Reason: reason}}
 	}

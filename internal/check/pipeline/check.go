@@ -130,7 +130,7 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 	case in.Transactions != nil:
 		err = p.judgeLevels(ctx, r)
 	case p.Level != "":
-		err = usagef("%s holds no transactions that --level could judge; `senkei help transactions` has the formats",
+		err = usagef("%s holds no transactions that --level could check; `senkei help transactions` has the formats",
 			in.source.name)
 	default:
 		err = p.judgeOperations(ctx, r)
@@ -244,7 +244,7 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	}
 	h := r.Ops
 	if _, byLevel := isolation.LevelOf(property); h.Untimed && !byLevel {
-		return usagef("%s does not say when its transactions began, so no model can judge it; judge it by --level",
+		return usagef("%s does not say when its transactions began, so no model can check it; use --level",
 			r.source.name)
 	}
 	search, stop := p.searchBudget(ctx)

@@ -62,7 +62,7 @@ func (req Request) plan() (plan, error) {
 			return p, UsageError{err}
 		}
 		if !byLevels {
-			return p, usagef("--level judges transactions by an isolation level; leave out --model, --workload and --algorithm")
+			return p, usagef("--level checks transactions against an isolation level; leave out --model, --workload and --algorithm")
 		}
 	}
 	name := cmp.Or(req.Model, specs.Register.ID)
@@ -82,7 +82,7 @@ func (req Request) plan() (plan, error) {
 func ModelOf(p checker.Property) (specs.Spec, error) {
 	k, ok := p.(checker.Keyed)
 	if !ok {
-		return specs.Spec{}, usagef("the workload has no model; it is judged by %s", p.Name())
+		return specs.Spec{}, usagef("the workload has no model; it is checked for %s", p.Name())
 	}
 	if k.Model() == "" {
 		return specs.Spec{}, usagef("no model has all operations of the workload, so no certificate can cover them")

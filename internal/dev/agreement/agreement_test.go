@@ -107,7 +107,7 @@ func runCell(t *testing.T, senkei string, c command, f failure) (*exec.Cmd, []by
 }
 
 // lackOfTime matches the output of a hunt whose budget was too small for this machine.
-var lackOfTime = regexp.MustCompile(`overstayed\s+the\s+budget|needs\s+about\s+--budget`)
+var lackOfTime = regexp.MustCompile(`exceeded\s+the\s+budget|needs\s+about\s+--budget`)
 
 func playCell(t *testing.T, senkei string, c command, f failure) {
 	cmd, out := runCell(t, senkei, c, f)

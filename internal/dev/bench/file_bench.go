@@ -63,7 +63,7 @@ func fileBenchCommand(opts *options, name, short string, rows []fileRow) *cobra.
 		"measure only the rows whose text, as the progress shows it, matches this regular expression")
 	if name == "isolation" {
 		set.StringVar(&r.known, "known", r.known,
-			"also judge the histories that expected.tsv in this folder lists: file, format, level, yes or no")
+			"also check the histories that expected.tsv in this folder lists: file, format, level, yes or no")
 	}
 	set.StringVar(&r.markdown, "markdown", r.markdown,
 		"file in which to write the table, between two comments that it has")

@@ -116,7 +116,7 @@ func writeSystemPackage(path, format, tree string, p platform, version string) e
 		Name: "senkei", Arch: p.arch, Platform: p.os, Version: version, Section: "devel", Priority: "optional",
 		Maintainer: "Senkei maintainers <maintainers@senkei.invalid>",
 		Description: "Test whether a replicated store keeps its promises under faults\n Concurrent clients drive " +
-			"a cluster while faults are injected; a checker judges\n the recorded history, " +
+			"a cluster while faults are injected; a checker verifies\n the recorded history, " +
 			"and a report explains what went wrong.",
 		Overridables: nfpm.Overridables{Contents: files.Contents{{Source: tree, Destination: "/usr",
 			Type: files.TypeTree}}},

@@ -70,7 +70,7 @@ func TestARunThatHangsIsEndedAndKeptAsUndecided(t *testing.T) {
 	f := newFakeHunt(t, inRuns(func(r *fakeRun) { r.sceneTime = 24 * time.Hour }, 2))
 	o := f.run(t)
 	require.Equal(t, checker.Unknown, o.Status)
-	require.Contains(t, o.Summary, "seed 2 overstayed the budget")
+	require.Contains(t, o.Summary, "seed 2 exceeded the budget")
 	require.DirExists(t, string(o.Run))
 	require.Less(t, f.took, time.Hour)
 }

@@ -104,7 +104,7 @@ func TestASeedThatOverstaysTheBudgetIsKeptAsUndecided(t *testing.T) {
 	f := newSimulatedHunt(t, 20, inRuns(func(r *fakeRun) { r.startTime = time.Hour }, 2))
 	o := f.run(t)
 	require.Equal(t, checker.Unknown, o.Status)
-	require.Regexp(t, "seed 2 overstayed the budget.*busiest node was "+experimenttest.BusiestNode, o.Summary)
+	require.Regexp(t, "seed 2 exceeded the budget.*busiest node was "+experimenttest.BusiestNode, o.Summary)
 	require.Equal(t, f.runner.Kept()[0].Dir, o.Run)
 	require.Less(t, f.took, time.Minute)
 }

@@ -117,9 +117,9 @@ func (s *Session) openSimulated(ctx context.Context) (err error) {
 	s.OtherMachine = record.Difference(launch.ThisMachine())
 	switch {
 	case s.OtherMachine != "":
-		s.options.Aside(fmt.Sprintf("Even the same store may take another course here: %s.", s.OtherMachine))
+		s.options.Aside(fmt.Sprintf("Even the same store may run differently here: %s.", s.OtherMachine))
 	case record.Build != "" && record.Build != s.Simulator.BuildID():
-		s.options.Aside("The store, Senkei or Go has changed since this run, so it may take another course.")
+		s.options.Aside("The store, Senkei or Go has changed since this run, so its seed may run differently.")
 	}
 
 	s.Loop = &experiment.Loop{Runner: s.Simulator}

@@ -76,7 +76,7 @@ func (r SeedResult) run() tally.Run {
 func NewSeedResult(seed uint64, o simulation.Outcome) SeedResult {
 	r := SeedResult{Seed: seed, Class: o.Class, Text: o.Text(), Hash: o.Hash, Counts: o.Counts, Failures: o.Failures()}
 	if o.Counts.Unsettled > 0 {
-		r.Notes = []string{"Liveness was not judged, because too many disks were lost while the members changed."}
+		r.Notes = []string{"Liveness was not checked, because too many disks were lost while the members changed."}
 	}
 	return r
 }

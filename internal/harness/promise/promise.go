@@ -181,7 +181,7 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 	v := checker.Verdict{Property: verdict.Property, Summary: checker.NothingProved}
 	if weaker == nil && len(c.Outages) > 0 {
 		v.Reason = fmt.Sprintf("all nodes were down at once, and the store keeps nothing in a crash, so its %s "+
-			"consistency cannot be judged; the history is not linearizable: %s", model, verdict.Reason)
+			"consistency cannot be checked; the history is not linearizable: %s", model, verdict.Reason)
 		return v
 	}
 	if weaker == nil {
@@ -192,14 +192,14 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		if model == consistency.Eventual {
 			objects = "registers, sets, counters and logs"
 		}
-		v.Reason = fmt.Sprintf("the store promises %s consistency, which is judged only for %s; "+
+		v.Reason = fmt.Sprintf("the store promises %s consistency, which is checked only for %s; "+
 			"the history is not linearizable: %s", model, objects, verdict.Reason)
 		return v
 	}
 	keyed, _ := p.(checker.Keyed)
 	switch judged := weaker.Of(model); {
 	case judged.Status == checker.Valid && keyed != nil && keyed.Model() == specs.VersionedRegister.ID:
-		v.Reason = fmt.Sprintf("the values have %s consistency, but revisions are not judged by it: use --workload "+
+		v.Reason = fmt.Sprintf("the values have %s consistency, but revisions are not checked against it: use --workload "+
 			"register; the history is not linearizable: %s", model, verdict.Reason)
 	case judged.Status == checker.Invalid && c.mayHaveRolledBack():
 		v.Reason = "a crash may have rolled back a change that was never acknowledged: " + judged.Reason

@@ -93,7 +93,7 @@ func (g guarded) Scan(keys iter.Seq2[string, []history.Op], faults []history.Spa
 	}
 	return checker.Verdict{
 		Property: v.Property, Summary: checker.NothingProved,
-		Reason: g.Name() + " cannot be judged, because a fault did not hold",
+		Reason: g.Name() + " cannot be checked, because a fault did not hold",
 	}
 }
 

@@ -30,7 +30,7 @@ const (
 )
 
 // errOverstayed is the cause of a context that [Limit] has ended.
-var errOverstayed = errors.New("the run overstayed the budget")
+var errOverstayed = errors.New("the run exceeded the budget")
 
 // allowance is what a loop grants to each run. It travels in the context, because one try of a policy may consist of
 // several runs.
@@ -75,7 +75,7 @@ func (r *Run) HasOverstayed() bool { return r.overstay != "" }
 // the most CPU time, and is empty if the runtime does not tell.
 func (r *Run) MarkOverstayed(busiest string) {
 	t := r.Spec.Test
-	r.overstay = fmt.Sprintf("seed %d overstayed the budget, and was ended after %v", t.Seed,
+	r.overstay = fmt.Sprintf("seed %d exceeded the budget, and was ended after %v", t.Seed,
 		time.Since(t.Started).Round(time.Second))
 	if busiest != "" {
 		r.overstay += "; its busiest node was " + busiest

@@ -124,7 +124,7 @@ func TestARunThatOverstaysIsEndedAndKeptAsUndecided(t *testing.T) {
 		slow := runs[1]
 		require.Equal(t, []*experiment.Run{slow}, runner.Kept())
 		require.Equal(t, tally.Undecided, tally.OutcomeOf(slow.Result.Checks))
-		require.Equal(t, "seed 2 overstayed the budget, and was ended after 59s; its busiest node was n2", slow.BriefReason())
+		require.Equal(t, "seed 2 exceeded the budget, and was ended after 59s; its busiest node was n2", slow.BriefReason())
 	})
 }
 

@@ -85,7 +85,7 @@ func ReadStored(dir harness.Dir) (Checked, error) {
 	if _, err := dir.ReadTest(); errors.Is(err, fs.ErrNotExist) {
 		return Checked{}, usage.Errorf("there is no run in %s; start one with `senkei run`", dir)
 	}
-	return Checked{}, usage.Errorf("%s has not been judged; do so with `%s`", dir, cmdline.Senkei("check", dir))
+	return Checked{}, usage.Errorf("%s has not been checked; do so with `%s`", dir, cmdline.Senkei("check", dir))
 }
 
 // WriteJSON writes c as one object, which also has the fields of c.Levels.

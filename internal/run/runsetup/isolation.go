@@ -26,7 +26,7 @@ func resolveIsolation(t *harness.Test, sys systems.System, w workloads.Workload)
 		return usage.Errorf("--level %q: choose one of %s",
 			t.Level, textfmt.JoinNames(isolation.Levels, func(l isolation.Level) string { return string(l) }))
 	case sys.IsReference() && t.Isolation != "":
-		return usage.Errorf("--isolation %s: transactions of Senkei's own node are always strictly "+
+		return usage.Errorf("--isolation %s: transactions of the reference store are always strictly "+
 			"serializable; omit it", t.Isolation)
 	case sys.Description == nil || w.Object != history.OnStore:
 		return nil
@@ -49,10 +49,10 @@ func resolveIsolation(t *harness.Test, sys systems.System, w workloads.Workload)
 //   - level is the level that the history is checked against.
 func describeIsolation(system, asked string, promised, level isolation.Level) string {
 	if level == promised {
-		return fmt.Sprintf("Transactions ask for %s. They are judged by what %s promises for it: %s.",
+		return fmt.Sprintf("Transactions ask for %s. They are checked against what %s promises for it: %s.",
 			asked, system, promised.Words())
 	}
-	return fmt.Sprintf("Transactions ask for %s, for which %s promises %s. They are judged by another level: %s.",
+	return fmt.Sprintf("Transactions ask for %s, for which %s promises %s. They are checked against another level: %s.",
 		asked, system, promised.Words(), level.Words())
 }
 

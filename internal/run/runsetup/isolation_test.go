@@ -9,11 +9,11 @@ import (
 )
 
 func TestTransactionalRunStatesItsIsolationLevel(t *testing.T) {
-	require.Equal(t, "Transactions ask for repeatable-read. They are judged by what postgresql promises for it: "+
+	require.Equal(t, "Transactions ask for repeatable-read. They are checked against what postgresql promises for it: "+
 		"strong snapshot isolation.",
 		describeIsolation("postgresql", "repeatable-read", isolation.StrongSnapshotIsolation,
 			isolation.StrongSnapshotIsolation))
 	require.Equal(t, "Transactions ask for repeatable-read, for which postgresql promises strong snapshot "+
-		"isolation. They are judged by another level: serializability.",
+		"isolation. They are checked against another level: serializability.",
 		describeIsolation("postgresql", "repeatable-read", isolation.StrongSnapshotIsolation, isolation.Serializable))
 }

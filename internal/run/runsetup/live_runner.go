@@ -101,7 +101,7 @@ func (l *LiveRunner) Record(ctx context.Context, spec experiment.Spec, dir harne
 	observer.Finished(stopCounting())
 
 	if err != nil && hasHistory && !errors.Is(err, harness.ErrRuntimeFailed) {
-		return fmt.Errorf("%w\nThe history so far is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
+		return fmt.Errorf("%w\nThe history so far is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return err
 }

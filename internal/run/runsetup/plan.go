@@ -64,7 +64,7 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 	}
 	configuresNode := o.Bug != "" || len(o.NodeArgs) > 0
 	if configuresNode && !sys.IsReference() {
-		return nil, usage.Errorf("%s: --bug and --node-arg are for Senkei's own node", o.System)
+		return nil, usage.Errorf("%s: --bug and --node-arg are for the reference store", o.System)
 	}
 	rt, reason, err := runtimes.Choose(ctx, sys, o.Runtime)
 	if err != nil {

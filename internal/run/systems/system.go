@@ -276,7 +276,7 @@ func (s System) ParsePrograms(flag string, named []string) (map[string]string, e
 			return nil, usage.Errorf("%s %q: write the name of a process and a path, "+
 				"such as %[1]s redis=/usr/bin/redis-server", flag, one)
 		case s.IsReference() && flag == "--binary":
-			return nil, usage.Errorf("--binary %q: Senkei has the binary of its own node; omit --binary", one)
+			return nil, usage.Errorf("--binary %q: Senkei has the binary of the reference store; omit --binary", one)
 		case s.Description == nil && flag == "--binary":
 			continue // a system that is written in Go chooses its own executables
 		case !slices.Contains(processes, process):

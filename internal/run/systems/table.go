@@ -41,7 +41,7 @@ func Choices() string { return strings.Join(Names(), ", ") + ", or a YAML file t
 
 func referenceSystem() System {
 	return System{
-		Name: Reference, Summary: "Senkei's own replicated store, with any of its known bugs; linearizable",
+		Name: Reference, Summary: "Senkei's own replicated store, with any of its built-in bugs; linearizable",
 		isReference: true,
 		build: func(_ Executables, o Options) cluster.System {
 			return node.System{Path: o.NodeBinary, Args: o.NodeArgs, CompareReplicas: true}
@@ -93,7 +93,7 @@ func Find(name string, set ...string) (System, error) {
 	case IsDescriptionFile(name):
 		read = declared.ReadFileWith
 	case name == Reference && len(set) > 0:
-		return System{}, usage.Errorf("--set: Senkei's own node has no vars; give it flags with --node-arg")
+		return System{}, usage.Errorf("--set: the reference store has no vars; give it flags with --node-arg")
 	case name == Reference:
 		return referenceSystem(), nil
 	case !slices.Contains(declared.KnownNames(), name):

@@ -108,7 +108,7 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (run
 	}
 	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", harness.Output{})
 	if errors.Is(err, harness.ErrCheckTimeout) || errors.Is(err, harness.ErrInterrupted) {
-		err = fmt.Errorf("%w\nThe history is in %s; to judge it, run `%s`", err, dir, cmdline.Senkei("check", dir))
+		err = fmt.Errorf("%w\nThe history is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return result, err
 }

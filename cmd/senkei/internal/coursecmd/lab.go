@@ -59,7 +59,7 @@ func labStartCommand() *cobra.Command {
 				return usage.Wrap(err)
 			}
 			sheet, err := w.Sheet()
-			fmt.Fprintf(cmd.OutOrStdout(), "%s\nTo judge your code, run `%s`. There are three hints: `%s`.\n",
+			fmt.Fprintf(cmd.OutOrStdout(), "%s\nTo check your code, run `%s`. There are three hints: `%s`.\n",
 				sheet, cmdline.Senkei("lab check", args[1]), cmdline.Senkei("lab hint", args[1], 1))
 			return err
 		},

@@ -46,7 +46,7 @@ writes. If there is none, or it lacks the bug that you ask for, one is built fro
 			node = cmp.Or(node, command)
 			if node != "" {
 				if bug != "" {
-					return usage.Errorf("--bug is for Senkei's own node: leave out --node")
+					return usage.Errorf("--bug is for the reference store: leave out --node")
 				}
 				return playUserNode(cmd, listen, node, saved)
 			}

@@ -52,7 +52,7 @@ var argumentKinds = []argumentKind{
 	{"a fault", nameIn(findFaultKind), nil, []string{"faults show", "run --nemesis"}},
 	{"a scene or profile", nameIn(nemesis.FindMix), nil, []string{"faults show", "run --profile"}},
 	{"a workload", nameIn(usage.FindWorkload), nil, []string{"run --workload"}},
-	{"a known bug", nameIn(bugs.Get), planTakers, []string{"bugs show", "run --bug"}},
+	{"a built-in bug", nameIn(bugs.Get), planTakers, []string{"bugs show", "run --bug"}},
 }
 
 // FindMisplaced returns a usage error that names the right command, if cmd was given an argument of a kind that it does

@@ -51,7 +51,7 @@ func (f *replayFlags) withPlan(
 		f.planRun = run.Name()
 	}
 	if run.Dir != "" {
-		terminal.PrintLine(cmd.ErrOrStderr(), "Store: %s", cmp.Or(given.Node, "the reference node of this senkei"))
+		terminal.PrintLine(cmd.ErrOrStderr(), "Store: %s", cmp.Or(given.Node, "the reference store of this senkei"))
 	}
 	return use(cmd, given, w)
 }
@@ -179,10 +179,10 @@ func printReplayComparison(out io.Writer, given simulation.Failure, o simulation
 	case given.Hash == now && then == found:
 		fmt.Fprintf(out, "The run repeated exactly: %s, hash %s\n", found, now)
 	case then == found:
-		fmt.Fprintf(out, "The result is the same: %s. But the run took another course (hash %s, recorded was %s): "+
+		fmt.Fprintf(out, "The result is the same: %s. But the plan ran differently (hash %s, recorded was %s): "+
 			"the node has changed since.\n", found, now, given.Hash)
 	case given.Hash == now:
-		fmt.Fprintf(out, "The run repeated exactly (hash %s), but was judged by other rules. Recorded: %s. Now: %s\n",
+		fmt.Fprintf(out, "The run repeated exactly (hash %s), but was checked against other rules. Recorded: %s. Now: %s\n",
 			now, then, found)
 	default:
 		fmt.Fprintf(out, "The result differs. Recorded: %s with hash %s, by %s on %s. Now: %s with hash %s\n",

@@ -199,7 +199,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	case conclusion.Status == checker.Unknown && r.MayHideFailure():
 		v.Add(verdict.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
 	case conclusion.Status == checker.Unknown && r.LacksAttack():
-		v.Add(verdict.RankEssential, "If a step waits for something that has changed, adapt the schedule, and sweep with it again.")
+		v.Add(verdict.RankEssential, "If a step waits for something that has changed, adapt the schedule, and run the seeds with it again.")
 	case isInTheWay:
 	case r.IsMeasurement:
 		v.Add(verdict.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
@@ -286,7 +286,7 @@ func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
 
 // provesNothing returns the warning on a replay of a failure that passed by another course.
 func provesNothing(cmd *cobra.Command, run string) string {
-	return fmt.Sprintf("One pass on another course proves nothing: any change can make a seed miss the bug. "+
+	return fmt.Sprintf("One pass that ran differently proves nothing: any change can make a seed miss the bug. "+
 		"To test a fix, run `%s`.", seedsCommand(cmd, run))
 }
 

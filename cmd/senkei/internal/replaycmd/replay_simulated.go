@@ -43,7 +43,7 @@ func (f *replayFlags) printCourse(s *replay.Session, digest string) (isExact boo
 	case digest:
 		terminal.PrintLine(f.out, "The run repeated exactly: digest %s", digest)
 	default:
-		terminal.PrintLine(f.out, "The run took another course: digest %s, recorded was %s", digest, recorded.Digest)
+		terminal.PrintLine(f.out, "The seed ran differently: digest %s, recorded was %s", digest, recorded.Digest)
 		if s.OtherMachine != "" {
 			terminal.PrintLine(f.out, "The machine may be the cause: %s.", s.OtherMachine)
 		}

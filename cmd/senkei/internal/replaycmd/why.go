@@ -132,7 +132,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 	printOverstayed(f.out, s.Loop)
 
 	if run != s.Recorded {
-		terminal.PrintLine(f.out, "The run took another course, but failed alike. What follows is about %s", run.Dir)
+		terminal.PrintLine(f.out, "The seed ran differently, but failed in the same way. What follows is about %s", run.Dir)
 	}
 	switch {
 	case errors.Is(err, why.ErrUnfinished) && ctx.Err() != nil:
@@ -140,11 +140,11 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 	case errors.Is(err, why.ErrUnfinished):
 		return f.printNoDiagnosis(cmd, run, "the replay ran out of time. Raise --budget.")
 	case errors.Is(err, why.ErrGone) && s.OtherMachine != "":
-		return f.printNoDiagnosis(cmd, run, fmt.Sprintf("the run takes another course here, without this failure. "+
+		return f.printNoDiagnosis(cmd, run, fmt.Sprintf("the seed runs differently here, without this failure. "+
 			"The machine may be the cause: %s. Look for the failure on this one with: %s --seeds",
 			s.OtherMachine, cmdline.Senkei("replay", run.Dir)))
 	case errors.Is(err, why.ErrGone):
-		return f.printNoDiagnosis(cmd, run, "the run now takes another course, without this failure. That proves no fix. "+
+		return f.printNoDiagnosis(cmd, run, "the seed now runs differently, without this failure. That proves no fix. "+
 			fmt.Sprintf("Go back to the sources that failed, or look for it again with: %s --seeds", cmdline.Senkei("replay", run.Dir)))
 	case errors.Is(err, why.ErrDiffers):
 		return f.printNoDiagnosis(cmd, run, "the run cannot be branched. "+simrunner.ReplayDiffered)

@@ -104,7 +104,7 @@ func (f *Flags) WithNodeFlags(c cmdline.Command) cmdline.Command {
 // [sweep.Totals].
 func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []string) error {
 	if f.Bug != "" || f.corpus != "" {
-		return usage.Errorf("--bug and --corpus work only with the reference node: leave out --node")
+		return usage.Errorf("--bug and --corpus work only with the reference store: leave out --node")
 	}
 	profile, w, err := f.Resolve()
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // addScope says which rules a valid trial has checked.
 func addScope(v *verdict.Text, profile simulation.Profile, unchecked []string) {
 	if profile.Judged != "" {
-		v.Add(verdict.RankEssential, "Judged: %s", profile.Judged)
+		v.Add(verdict.RankEssential, "Checked: %s", profile.Judged)
 	}
 	if len(unchecked) > 0 {
 		v.Warn("These rules of Raft were not checked, because the node's status lacks fields:")

@@ -28,7 +28,7 @@ func (f *Flags) validateCover() error {
 	case f.cover == "":
 		return nil
 	case f.Bug != "": // Go would instrument the files without the bug's patch
-		return usage.Errorf("--cover cannot measure a node with a known bug: leave out --bug")
+		return usage.Errorf("--cover cannot measure a node with a built-in bug: leave out --bug")
 	}
 	if err := f.coverFile().Validate(); err != nil {
 		return usage.Wrap(err)

@@ -190,9 +190,9 @@ func CheckProgressText(p harness.Progress, left time.Duration) string {
 	case p.Violated:
 		doing = "INVALID; looking for the details"
 	case p.Keys > 0 && p.Judged < p.Keys:
-		doing = fmt.Sprintf("judged %d of %d keys", p.Judged, p.Keys)
+		doing = fmt.Sprintf("checked %d of %d keys", p.Judged, p.Keys)
 	case p.Keys > 0:
-		doing = fmt.Sprintf("judged all %d keys, writing the result", p.Keys)
+		doing = fmt.Sprintf("checked all %d keys, writing the result", p.Keys)
 	case p.Size > 0:
 		doing += " of " + formatBytes(float64(p.Size))
 	}

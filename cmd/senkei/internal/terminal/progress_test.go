@@ -94,10 +94,10 @@ func TestNotesAppearAboveTheProgressLine(t *testing.T) {
 
 func TestCheckProgressText(t *testing.T) {
 	for want, p := range map[string]harness.Progress{
-		"read 1.5 MB of 20 MB; 10s of --check-time left":                  {Size: 20e6, Read: 1.5e6},
-		"judged 3 of 7 keys; 10s of --check-time left":                    {Size: 20e6, Read: 20e6, Keys: 7, Judged: 3},
-		"judged all 7 keys, writing the result; 10s of --check-time left": {Keys: 7, Judged: 7},
-		"INVALID; looking for the details; 10s of --check-time left":      {Violated: true},
+		"read 1.5 MB of 20 MB; 10s of --check-time left":                   {Size: 20e6, Read: 1.5e6},
+		"checked 3 of 7 keys; 10s of --check-time left":                    {Size: 20e6, Read: 20e6, Keys: 7, Judged: 3},
+		"checked all 7 keys, writing the result; 10s of --check-time left": {Keys: 7, Judged: 7},
+		"INVALID; looking for the details; 10s of --check-time left":       {Violated: true},
 	} {
 		require.Equal(t, want, CheckProgressText(p, 10*time.Second))
 	}

@@ -153,6 +153,6 @@ func TestASlowSeedEndsTheChoiceOnTime(t *testing.T) {
 		require.Equal(t, trial.Loop.Deadline, time.Now())
 		require.Equal(t, spec.Faults, trial.Spec.Faults, "no fresh seed has shown that a fault can go")
 		require.Len(t, trial.Samples, 1)
-		require.Contains(t, trial.Samples[0].Reason, "overstayed")
+		require.Contains(t, trial.Samples[0].Reason, "exceeded the budget")
 	})
 }

@@ -126,7 +126,7 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 			describeStep(r.faults, step))
 	} else if first > 1 || reached == last {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("The fault was tried at operations %d to %d of %s, counted over its calls. "+
-			"If one call makes more, sweep them with a range in `count`.", first, reached, function))
+			"If one call makes more, try them all with a range in `count`.", first, reached, function))
 	}
 	return err
 }

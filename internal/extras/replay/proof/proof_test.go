@@ -276,7 +276,7 @@ func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
 		r := run(t, Trial{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
 		require.Equal(t, loop.Deadline, time.Now())
 		require.Equal(t, baselineFailures-1, r.Before.Found)
-		require.Equal(t, []string{"1 run had no verdict. For example, store/seed-2: seed 2 overstayed the budget, and was " +
+		require.Equal(t, []string{"1 run had no verdict. For example, store/seed-2: seed 2 exceeded the budget, and was " +
 			"ended after 3m0s; its busiest node was n2"}, r.Doubts())
 	})
 }

@@ -263,10 +263,10 @@ func timeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
 func (r *Recording) describeReference() string {
 	if r.Setup.Runtime == harness.Virtual || r.Setup.Bug != "" && r.Kind == Live {
 		if root, err := binaries.SourceRoot(); err == nil {
-			return "Building the reference node from " + root
+			return "Building the reference store from " + root
 		}
 	}
-	return "Store: the reference node of this senkei"
+	return "Store: the reference store of this senkei"
 }
 
 // describeBuilds says where each package is built from. Several folders below home share one line, so that a store

@@ -26,7 +26,7 @@ func (s *Runner) PrepareDebug(
 		s.Progress("The run repeats only with optimizations. They stay on, so some variables cannot be read.")
 		return s.build, stop, plain.Close()
 	case ctx.Err() == nil:
-		s.Progress("Warning: the run takes another course on this build, so the times in its report do not apply.")
+		s.Progress("Warning: the seed runs differently on this build, so the times in its report do not apply.")
 	}
 	return plain, stop, err
 }

@@ -138,7 +138,7 @@ func (s *Runner) branchAsCrossCheck(ctx context.Context, r *experiment.Run, spec
 		return nil, err
 	}
 
-	err = branch.AddDoubt("This run branched off another one at random, so a replay takes another course.")
+	err = branch.AddDoubt("This run branched off another one at random, so a replay runs differently.")
 	r.AddCrossCheck(branch)
 	return branch.Result.Failures, err
 }

@@ -50,7 +50,7 @@ func (s *Runner) keepOverstayed(ctx context.Context, r *experiment.Run) error {
 	}
 
 	if r.Result.Checks.Status == checker.Invalid {
-		if err := r.AddDoubt("This run was not replayed, because it overstayed the budget."); err != nil {
+		if err := r.AddDoubt("This run was not replayed, because it exceeded the budget."); err != nil {
 			return err
 		}
 	}
