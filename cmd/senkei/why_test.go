@@ -67,7 +67,7 @@ func TestWhyNamesTheDecisiveGoroutineAndTheCodeDuringTheRead(t *testing.T) {
 	require.Contains(t, out, "time.Sleep(time.Second)")
 	require.Regexp(t, `Code that ran during .* read .*\n(.+\n)+ +main.get main.go`, out)
 	require.Contains(t, s.read(found, "report.html"), "Share of continuations that fail")
-	require.Contains(t, s.read(found, "report.html"), "Stacks from the replay")
+	require.Contains(t, s.read(found, "report.html"), "Places in the code")
 	require.Contains(t, s.read(found, "bug-report.md"), "1. main.compact")
 
 	require.Contains(t, s.run(2, "why", found, "--time=1ns"), "the replay ran out of time")
@@ -104,18 +104,18 @@ func TestWhyOpensWithTheHolderOfALockOnOneScreen(t *testing.T) {
 
 	out := s.run(0, "why", s.latest(), "--time=1h")
 	require.Regexp(t, `1. main.\(\*store\).put main.go:\d+  \| select \{\}\n.*\n.*has held a lock`, out)
-	require.NotContains(t, out, "Waits that did not end")
+	require.NotContains(t, out, "Waits still open")
 	require.LessOrEqual(t, strings.Count(out, "\n"), 28, out)
 }
 
-func TestWhyReplaysOnlyTheBeginningOfAHang(t *testing.T) {
+func TestWhyReplaysAHangToItsEnd(t *testing.T) {
 	s := newSimulator(t)
 	s.run(1, "run", goStore, "--runtime=sim", "--nemesis=none", "--time=3s", "--rate=50", "--seed=1",
 		"--set=defect=stuck", "--set=recover=30s")
 
 	out := s.run(0, "why", s.latest(), "--time=1h")
-	require.Regexp(t, `The replay was stopped at \d\.\d+ s`, out)
-	require.Regexp(t, `At \d\.\d+ s, .* has held a lock`, out)
+	require.NotContains(t, out, "The replay was stopped")
+	require.Regexp(t, `At \d\d\.\d+ s, .* has held a lock`, out)
 }
 
 func TestWhyDoesNotBranchARunThatDoesNotRepeat(t *testing.T) {

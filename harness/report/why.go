@@ -27,6 +27,7 @@ const (
 // whyView is the section of the page. Horizontal positions are percentages.
 type whyView struct {
 	*diagnosis.Diagnosis
+	LogTitle            string
 	Dots, Faults, Ticks []plotMark
 	Moment              *plotMark
 }
@@ -42,7 +43,7 @@ func newWhyView(r Report) *whyView {
 	if r.Diagnosis == nil {
 		return nil
 	}
-	v := &whyView{Diagnosis: r.Diagnosis}
+	v := &whyView{Diagnosis: r.Diagnosis, LogTitle: diagnosis.LogTitle(r.Facts)}
 	end := time.Second
 	for _, s := range v.Shares {
 		end = max(end, s.At+s.At/10)
@@ -105,10 +106,10 @@ func (r Report) whyMarkdown() string {
 
 	var text string
 	if log := strings.Join(r.Diagnosis.Log, "\n"); log != "" {
-		text += "\nThe merged log when the failure showed:\n\n" + textfmt.MarkdownCodeBlock(log)
+		text += "\n" + diagnosis.LogTitle(r.Facts) + ":\n\n" + textfmt.MarkdownCodeBlock(log)
 	}
 	if places := strings.TrimSpace(r.Diagnosis.PlacesText()); places != "" {
-		text += "\nStacks from the replay:\n\n" + textfmt.MarkdownCodeBlock(places)
+		text += "\nPlaces in the code:\n\n" + textfmt.MarkdownCodeBlock(places)
 	}
 
 	var sentences []string

@@ -12,11 +12,12 @@ import (
 	"time"
 
 	"senkei/internal/base/gostack"
+	"senkei/internal/check/facts"
 )
 
 // Diagnosis holds what a replay showed of a failure, and says when the failure became certain.
 type Diagnosis struct {
-	// Log holds the lines of the merged log from the time at which the failure showed.
+	// Log holds the lines of the merged log from the time that [LogTitle] names.
 	Log []string `json:"log,omitempty"`
 	// Places holds the first few observations of Sections that are about a single stack. See [NewPlace].
 	Places []Item `json:"places,omitempty"`
@@ -30,6 +31,17 @@ type Diagnosis struct {
 	// Folders holds the source folder of each package in Places and Sections, by the directory of its frames' files.
 	Folders map[string]string `json:"folders,omitempty"`
 	Runs    int               `json:"runs,omitempty"`
+}
+
+// LogTitle returns the heading of [Diagnosis.Log] for a run with the given facts, which may be nil.
+func LogTitle(f *facts.Facts) string {
+	switch {
+	case f != nil && (f.Window != nil || len(f.Deaths) > 0):
+		return "The merged log when the failure showed"
+	case f != nil && f.Outage != nil:
+		return "The merged log when the outage began"
+	}
+	return "The merged log around the last successful operation"
 }
 
 // Finding says how far the search for the decisive step got.

@@ -57,10 +57,6 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	d := diagnosis.Diagnosis{Found: diagnosis.Nothing, Shares: shares}
 	say := func(format string, args ...any) { d.Summary = append(d.Summary, fmt.Sprintf(format, args...)) }
 
-	if end := in.replayEnd(); end < in.end() {
-		say("The replay was stopped at %s of the run's %s.", facts.Seconds(end), facts.Seconds(in.end()))
-	}
-
 	advice := "Raise --budget, or shrink the run first."
 	switch {
 	case in.isInterrupted:
@@ -150,6 +146,12 @@ func (in *investigation) conclude(shares []diagnosis.Share, losses []*loss) diag
 	}
 	if in.trace.Truncated {
 		say("The trace ends after %s events, so stacks may be missing.", textfmt.Number(trace.EventsMax))
+	}
+
+	// A brief summary has only the first few entries. It needs this remark, but must lose no conclusion to it.
+	if end := in.replayEnd(); end < in.end() {
+		d.Summary[0] += fmt.Sprintf(" The replay was stopped at %s of the run's %s, so it misses any later deadlock.",
+			facts.Seconds(end), facts.Seconds(in.end()))
 	}
 	return d
 }

@@ -1,6 +1,7 @@
 package why
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -200,4 +201,63 @@ func TestAReplayThatRunsOutOfTimeIsAnError(t *testing.T) {
 	loop := &experiment.Loop{Deadline: time.Now().Add(-time.Hour)}
 	_, _, err := fakeStore{digest: always("recorded")}.diagnose(t, loop)
 	require.ErrorIs(t, err, ErrUnfinished)
+}
+
+// diagnoseMinute investigates a run of a minute with the given facts. Its node logs a line each second, and deadlocks
+// after ten. The traced replays take the given times.
+func diagnoseMinute(t *testing.T, f facts.Facts, short, whole time.Duration) (d diagnosis.Diagnosis) {
+	recorded := &experiment.Run{Dir: harness.Dir(t.TempDir()), Result: experimenttest.Undecided("no service").Result}
+	recorded.Spec.Test.Runtime = harness.Virtual
+	recorded.Result.Facts = &f
+	recorded.Result.Duration = harness.Duration(time.Minute)
+
+	var log []byte
+	for second := range 60 {
+		log = fmt.Appendf(log, "%11.6fs n1  second %d\n", float64(second), second)
+	}
+	require.NoError(t, os.WriteFile(recorded.Dir.MergedLog(), log, 0o644))
+	require.NoError(t, os.WriteFile(recorded.Dir.History(), nil, 0o644))
+
+	store := func(spec experiment.Spec) experimenttest.Outcome {
+		s, takes := newScene(), short
+		if spec.Probe.EndAt == 0 {
+			s.isExtended, takes = true, whole
+			s.hang(trace.Event{At: 10 * time.Second, Stack: s.stack("chan send", "deadlock")})
+		}
+		return experimenttest.Outcome{Takes: takes, Edit: func(r *experiment.Run) { r.Trace = s.written }}
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		loop := &experiment.Loop{Runner: &experimenttest.Runner{Store: store}, Deadline: time.Now().Add(time.Minute)}
+		var err error
+		_, d, err = Diagnose(t.Context(), loop, recorded, nil)
+		require.NoError(t, err)
+	})
+	return d
+}
+
+func TestALateDeadlockIsShownIfTheBudgetAllows(t *testing.T) {
+	d := diagnoseMinute(t, facts.Facts{}, time.Second, 15*time.Second)
+	require.Equal(t, "main.deadlock", d.Places[0].Site().Function)
+	require.Contains(t, d.Sections[0].Title, "when the replay stopped")
+	require.NotContains(t, d.Summary[0], "was stopped")
+}
+
+func TestASlowHangFallsBackToTheShortReplay(t *testing.T) {
+	for short, replays := range map[time.Duration]int{time.Second: 2, 10 * time.Second: 1} {
+		d := diagnoseMinute(t, facts.Facts{}, short, time.Hour)
+		require.Equal(t, replays, d.Runs)
+		require.Len(t, d.Summary, 1, "the remark displaces no conclusion")
+		require.Contains(t, d.Summary[0], "The replay was stopped at 4.000 s")
+	}
+}
+
+func TestTheLogEndsAtTheMomentOfTheFailure(t *testing.T) {
+	f := facts.Facts{Window: &facts.Window{To: 30 * time.Second}}
+	d := diagnoseMinute(t, f, 0, 0)
+	require.Contains(t, d.Log[len(d.Log)-1], "second 30")
+	require.Empty(t, d.Places, "it is no hang")
+
+	require.Contains(t, diagnosis.LogTitle(&f), "when the failure showed")
+	require.Contains(t, diagnosis.LogTitle(&facts.Facts{}), "last successful operation")
 }

@@ -48,6 +48,31 @@ func (in *investigation) replay(ctx context.Context, windows []trace.Window) err
 	return err
 }
 
+// extendReplay replaces a replay that ended early with one of the whole run, if the budget allows. A deadlock may form
+// long after the last success. took is the real time of the short replay.
+func (in *investigation) extendReplay(ctx context.Context, took time.Duration) error {
+	if in.replayEnd() == in.end() {
+		return nil
+	}
+	estimate := time.Duration(float64(took) * in.end().Seconds() / in.replayEnd().Seconds())
+	if !in.loop.HasTimeFor(estimate) {
+		return nil
+	}
+
+	short := in.trace
+	in.isExtended = true
+	err := in.replay(ctx, nil)
+
+	// A truncated trace lacks the final kills, without which no wait is shown.
+	if isCutShort(ctx, err) || (err == nil && in.trace.Truncated) {
+		in.isExtended = false
+		in.trace = short
+		in.code.setStacks(short.Stacks)
+		return nil
+	}
+	return err
+}
+
 // checkRepeated returns [ErrDiffers] unless r has repeated the run. endAt is as in [trace.Probe].
 func (in *investigation) checkRepeated(r *experiment.Run, endAt time.Duration) error {
 	switch {

@@ -16,15 +16,15 @@ import (
 // This file shows where a store that never recovered was waiting, and who held its locks.
 
 const (
-	// hangTime is how long the replay of a hang goes on after the last success.
+	// hangTime is how long the first replay of a hang goes on after the last success.
 	hangTime = 4 * time.Second
 	// stuckTime is how long a wait must have lasted to be shown.
 	stuckTime = time.Second
 )
 
-// isStuck reports whether the failure is a lasting state, with no operation, death or assertion that shows it.
+// isStuck reports whether the failure is a lasting state, with no known moment at which it showed.
 func (in *investigation) isStuck() bool {
-	return in.read == nil && len(in.facts.Deaths) == 0 && in.assertedAt == 0
+	return in.read == nil && len(in.facts.Deaths) == 0 && in.facts.Window == nil
 }
 
 // lastSuccess returns the time at which the outage in the verdict began, or else that of the last successful operation.
@@ -43,9 +43,9 @@ func (in *investigation) lastSuccess() (at time.Duration) {
 }
 
 // replayEnd returns the time at which the replay ends. A run waits long for a store that hangs, and to trace all that
-// could take the whole budget.
+// could take the whole budget. So the first replay of a hang ends early.
 func (in *investigation) replayEnd() time.Duration {
-	if !in.isStuck() {
+	if !in.isStuck() || in.isExtended {
 		return in.end()
 	}
 
@@ -69,8 +69,8 @@ func (in *investigation) killTimes() map[int]time.Duration {
 	return times
 }
 
-// lastingWaits returns the long waits in the store's code that never ended, the earliest first. It leaves out the
-// processes that were killed before the hang.
+// lastingWaits returns the long waits in the store's code that did not end in the replay, the earliest first. It
+// leaves out the processes that were killed before the hang.
 func (in *investigation) lastingWaits() []trace.Event {
 	if !in.isStuck() {
 		return nil
@@ -125,7 +125,7 @@ func (in *investigation) describeWait(wait trace.Event) string {
 
 // holderEvidence shows the holders of the locks for which others wait: where they wait themselves, and where they locked.
 func (in *investigation) holderEvidence() evidence {
-	ev := evidence{title: "Locks that were not released", limit: longList}
+	ev := evidence{title: "Locks still held at a kill, or when the replay stopped", limit: longList}
 	waits, killedAt := in.lastingWaits(), in.killTimes()
 	for _, hold := range in.trace.Holds {
 		isHolder := func(w trace.Event) bool { return goroutineOf(w) == goroutineOf(hold) }
@@ -167,7 +167,7 @@ func (in *investigation) waitEvidence() evidence {
 		return cmp.Or(trueFirst(isSend(a[0]), isSend(b[0])), cmp.Compare((a[0].At-began).Abs(), (b[0].At-began).Abs()))
 	})
 
-	ev := evidence{title: "Waits that did not end", limit: longList}
+	ev := evidence{title: "Waits still open at a kill, or when the replay stopped", limit: longList}
 	killedAt := in.killTimes()
 	for _, group := range groups {
 		first := group[0]

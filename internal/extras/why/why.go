@@ -56,8 +56,7 @@ type investigation struct {
 	lastChance diagnosis.Share
 
 	isInterrupted bool // by the user, and not by the budget
-
-	assertedAt time.Duration // when an assertion of a workload program or a client program failed, or 0
+	isExtended    bool // the replay of a hang goes on to the run's end
 }
 
 // Diagnose investigates a failed or undecided run, which must have its Result.
@@ -116,10 +115,15 @@ func investigate(
 	}
 
 	// Without this replay there is nothing to say. The experiments after it may be cut short.
+	began := time.Now()
 	err = in.replay(ctx, nil)
 	if isCutShort(ctx, err) {
 		return d, ErrUnfinished
 	} else if err != nil {
+		return d, err
+	}
+
+	if err := in.extendReplay(ctx, time.Since(began)); err != nil {
 		return d, err
 	}
 
@@ -162,9 +166,6 @@ func newInvestigation(loop *experiment.Loop, r *experiment.Run, folders map[stri
 		loop: loop, run: r, failure: targetOf(r), continued: r.Spec, code: newCode(folders),
 		ops: h.Ops, faults: h.Faults, facts: *cmp.Or(r.Result.Facts, &facts.Facts{}),
 	}
-	if recorded, err := r.Dir.ReadTest(); err == nil {
-		in.assertedAt = time.Duration(recorded.ProgramOutcome.FailedAt)
-	}
 	if core := checker.CoreOf(r.Result.Checks.Evidence); core != nil && !in.failure.Signature().IsOf(signature.Node) {
 		proof := facts.OfCore(core)
 		in.read, in.write = proof.Witness, proof.Write
@@ -172,7 +173,7 @@ func newInvestigation(loop *experiment.Loop, r *experiment.Run, folders map[stri
 	return in, nil
 }
 
-// shownAt returns the time by which an operation, a death or a program's assertion had shown the failure, if one did.
+// shownAt returns the time by which the failure had shown, if the result has such a moment.
 func (in *investigation) shownAt() (at time.Duration, ok bool) {
 	if in.read != nil {
 		return in.read.End, true
@@ -180,7 +181,9 @@ func (in *investigation) shownAt() (at time.Duration, ok bool) {
 	for _, death := range in.facts.Deaths {
 		at = max(at, death.At)
 	}
-	at = cmp.Or(at, in.assertedAt)
+	if at == 0 && in.facts.Window != nil {
+		at = in.facts.Window.To
+	}
 	return at, at > 0
 }
 

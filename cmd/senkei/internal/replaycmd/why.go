@@ -183,8 +183,8 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 		}{d, dir, result.Signature, result.Facts})
 	}
 
-	// Without a place, the observations are all that there is.
-	isBrief := len(d.Places) > 0 && !cli.IsVerbose(cmd)
+	// Without a replay, the recorded facts are all that there is.
+	isBrief := len(d.Sections) > 0 && !cli.IsVerbose(cmd)
 	reason := textfmt.Sentence(tally.Reason(result.Checks))
 	if isBrief {
 		reason, d = textfmt.Abridge(reason, briefReasonRunes), d.Brief(briefSentences)
@@ -200,15 +200,15 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 
 	if len(d.Log) > 0 {
 		terminal.PrintLine(f.out, "")
-		terminal.PrintLine(f.out, "The merged log when the failure showed:")
+		terminal.PrintLine(f.out, "%s:", diagnosis.LogTitle(result.Facts))
 		fmt.Fprintln(code, strings.Join(d.Log, "\n"))
 	}
 
 	if len(d.Places) > 0 {
 		terminal.PrintLine(f.out, "")
-		terminal.PrintLine(f.out, "Stacks from the replay:")
+		terminal.PrintLine(f.out, "Places in the code:")
 		fmt.Fprint(code, d.PlacesText())
-	} else if len(d.Folders) == 0 { // there is no code to show
+	} else if !isBrief && len(d.Folders) == 0 { // there is no code to show
 		fmt.Fprint(code, report.FactsText(result.Facts))
 	}
 
