@@ -27,5 +27,6 @@ expect 1 'across a power cut' sim "$checkout/cmd/senkei/testdata/liststore/lists
 	--profile power-cut-all-twice --time 10s --rate 20 --seeds 1-5 --stop-at-first
 run=store/$(readlink store/latest)
 expect 1 'The run repeated exactly' replay "$run"
-expect 0 '^1\. main.openStore main.go' why "$run" --budget 15m
+# The first stack creates the log or writes to it, depending on how far the search gets.
+expect 0 '^1\. main\..* main.go:.*s\.log' why "$run" --budget 15m
 echo "== Passed"
