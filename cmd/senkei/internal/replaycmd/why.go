@@ -184,7 +184,7 @@ func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result
 	}
 
 	// Without a replay, the recorded facts are all that there is.
-	isBrief := len(d.Sections) > 0 && !cli.IsVerbose(cmd)
+	isBrief := d.Runs > 0 && !cli.IsVerbose(cmd)
 	reason := textfmt.Sentence(tally.Reason(result.Checks))
 	if isBrief {
 		reason, d = textfmt.Abridge(reason, briefReasonRunes), d.Brief(briefSentences)

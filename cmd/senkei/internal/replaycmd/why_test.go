@@ -16,7 +16,7 @@ func TestWhyIsBriefWithoutAPlace(t *testing.T) {
 	f.out = &out
 
 	d := diagnosis.Diagnosis{
-		Log: []string{"n1 voted"}, Summary: []string{"Found nothing."}, Sections: []diagnosis.Section{{Title: "Code that ran"}},
+		Runs: 1, Log: []string{"n1 voted"}, Summary: []string{"Found nothing."}, Sections: []diagnosis.Section{{Title: "Code that ran"}},
 	}
 	require.NoError(t, f.printDiagnosis(Why(), "run", experimenttest.Undecided("no service").Result, d))
 	require.Regexp(t, `n1 voted\s+Found nothing.\s+--verbose`, out.String())
