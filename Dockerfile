@@ -1,8 +1,15 @@
-# `docker build .` compiles the reference node in Go's image, and makes an image that runs it.
+# target     built by          the image runs                                      needs
+# ---------  ----------------  --------------------------------------------------  -----------------
+# (default)  docker build .    the reference node, compiled from this source       GO_IMAGE
+# node       make image        the reference node                                  bin/
+# agent      make image        the agent that injects faults beside a node         bin/
+# senkei     make image-farm   senkei, in the pods of a campaign                   bin/
+# go         make image-go     senkei with Go, to simulate Go stores without root  bin/ and GO_IMAGE
 #
-# The targets agent, node, senkei (for the pods of a campaign) and go take the static binaries that `make build` has put
-# into bin/. Of these targets, only go needs another image. `senkei run` needs none of them.
-# ON is the suffix of the binaries for Linux where this is another system, such as -linux-arm64 on a Mac.
+# The stages prebuilt, empty and compiled only serve those targets. `senkei run` needs none of these images.
+#
+# bin/ holds the static binaries of `make build`. Where this system is not Linux, the argument ON is the suffix of the
+# binaries for Linux, such as -linux-arm64 on a Mac.
 ARG GO_IMAGE=golang:1.26
 
 # The classic builder runs every stage before its target, even without bin/. So it gets placeholders, which the binaries
