@@ -21,7 +21,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v7
         with:
-          go-version-file: go.mod
+          # The newest patch release. Given go.mod, the action would install exactly the oldest Go that builds Senkei,
+          # and forbid the newer one that some of the tools need.
+          go-version: '1.26'
+          check-latest: true
       - name: Install the linters for Python
         if: matrix.target == 'lint'
         run: pipx install flake8 && pipx install mypy
