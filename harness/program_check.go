@@ -12,7 +12,7 @@ import (
 	"senkei/internal/check/signature"
 )
 
-// failedProgramCheck is the kind of the verdict on a failed assertion of a workload program or a client program.
+// failedProgramCheck is the kind of the verdict on a failed assertion or a forbidden line of a user's program.
 const failedProgramCheck checker.Kind = "failed-program-assertion"
 
 // neverHeldMax bounds the assertions that a warning names.
@@ -97,8 +97,19 @@ func (p programProperty) violation() checker.Verdict {
 		program = "a client program"
 	}
 
-	reason := fmt.Sprintf("At %s, this check failed: %s", textfmt.Duration(time.Duration(p.test.ProgramOutcome.FailedAt)),
-		textfmt.Quote(failure.Message))
+	v := checker.Verdict{
+		Status: checker.Invalid, Kind: failedProgramCheck, Subject: signature.Normalize(failure.Message, p.test.Nodes),
+	}
+	at := textfmt.Duration(time.Duration(p.test.ProgramOutcome.FailedAt))
+
+	if failure.Pattern != "" {
+		v.Summary = program + " logged a forbidden line"
+		v.Reason = fmt.Sprintf("At %s, it printed %s, which matches `%s` of logs.fail. If that line is harmless, list it "+
+			"under logs.allow in the description.", at, textfmt.Quote(failure.Message), failure.Pattern)
+		return v
+	}
+
+	reason := fmt.Sprintf("At %s, this check failed: %s", at, textfmt.Quote(failure.Message))
 	if failure.Place != "" {
 		reason += " (" + failure.Place + ")"
 	}
@@ -106,10 +117,8 @@ func (p programProperty) violation() checker.Verdict {
 		reason += ", with " + failure.Details
 	}
 
-	return checker.Verdict{
-		Status: checker.Invalid, Kind: failedProgramCheck, Subject: signature.Normalize(failure.Message, p.test.Nodes),
-		Summary: "an assertion of " + program + " failed", Reason: reason + ".",
-	}
+	v.Summary, v.Reason = "an assertion of "+program+" failed", reason+"."
+	return v
 }
 
 // withClients leaves a check out of runs in which Senkei's clients do nothing.

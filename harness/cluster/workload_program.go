@@ -46,4 +46,5 @@ type FailedCheck struct {
 	Message  string `json:"message"`
 	Place    string `json:"place,omitempty"`   // file:line
 	Details  string `json:"details,omitempty"` // JSON
+	Pattern  string `json:"pattern,omitempty"` // the entry of [LogChecks.Fail] that forbids the line; empty for an assertion
 }

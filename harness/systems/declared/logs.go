@@ -21,10 +21,14 @@ type Logs struct {
 	Antithesis Text      `yaml:"antithesis" doc:"the file to which the Antithesis SDK writes a node's assertions, as a template; one that fails fails the run"`
 }
 
-// forbids reports whether a line of output fails the run.
-func (l Logs) forbids(line string) bool {
+// failPattern returns the first pattern by which a line of output fails the run, or "" if the line is harmless.
+func (l Logs) failPattern(line string) string {
 	matches := func(p Pattern) bool { return p.MatchString(line) }
-	return slices.ContainsFunc(l.Fail, matches) && !slices.ContainsFunc(l.Allow, matches)
+	i := slices.IndexFunc(l.Fail, matches)
+	if i < 0 || slices.ContainsFunc(l.Allow, matches) {
+		return ""
+	}
+	return l.Fail[i].String()
 }
 
 // assertionsVariable is the environment variable that tells the Antithesis SDK which file to write to, when the SDK

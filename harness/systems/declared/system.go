@@ -77,7 +77,7 @@ func New(d *Description, o Options) cluster.System {
 		watches: watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
 		values:  newValueMasker(d.secrets.values),
 		stderr:  stderrLog{path: o.Said, remaining: maxStderrBytes},
-		checks:  assertions.Tally{IsForbidden: d.Logs.forbids, Mask: d.redact},
+		checks:  assertions.Tally{FailPattern: d.Logs.failPattern, Mask: d.redact},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,

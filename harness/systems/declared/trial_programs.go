@@ -22,6 +22,9 @@ func (t *Trial) checkPrograms(ctx context.Context) {
 	checks := t.inner().ProgramChecks()
 	switch f := checks.Failure; {
 	case t.reportExits(ctx):
+	case f != nil && f.Pattern != "":
+		t.reportSuspicion("a program printed %q without any fault, which matches `%s` of logs.fail. Unless that line "+
+			"belongs under logs.allow", f.Message, f.Pattern)
 	case f != nil:
 		t.reportSuspicion("a program's assertion failed without any fault: %s. Unless the assertion is wrong",
 			strings.TrimSpace(fmt.Sprintf("%q %s %s", f.Message, f.Place, f.Details)))

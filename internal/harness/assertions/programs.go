@@ -33,7 +33,7 @@ const (
 
 // Tally adds up the checks of a run's programs. It and its reporters may be used from any goroutine.
 type Tally struct {
-	IsForbidden func(line string) bool
+	FailPattern func(line string) string // returns the pattern that forbids a line, or ""
 	Mask        func(text string) string // hides secrets
 
 	mu      sync.Mutex
@@ -181,19 +181,22 @@ func (r *Reporter) takeOutput(line []byte) {
 		r.noteDoubt("had a thread that crashed; see workload.log")
 	}
 	r.isCrashing = r.isCrashing || hasLostThread || stackStart.MatchString(text)
-	if !r.tally.IsForbidden(text) {
+
+	pattern := r.tally.FailPattern(text)
+	if pattern == "" {
 		return
 	}
 
 	// A pattern such as "panic" is meant for the nodes. The program's own crash says nothing about them.
 	text = textfmt.Truncate(r.tally.Mask(text), detailsRunes)
 	if r.isCrashing || interpreterError.MatchString(text) {
-		r.noteDoubt(fmt.Sprintf("logged the forbidden line %s, which may be part of its own crash", textfmt.Quote(text)))
+		r.noteDoubt(fmt.Sprintf("logged the forbidden line %s, which may be part of its own crash. It matches `%s` of "+
+			"logs.fail; if it is harmless, list it under logs.allow", textfmt.Quote(text), r.tally.Mask(pattern)))
 		return
 	}
 
 	r.readFile() // an assertion there came first
-	r.fail(cluster.FailedCheck{Message: text})
+	r.fail(cluster.FailedCheck{Message: text, Pattern: r.tally.Mask(pattern)})
 }
 
 // takeAssertion takes in a line if it has an assertion, and reports whether it has.

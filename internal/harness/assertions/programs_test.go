@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -16,7 +17,7 @@ import (
 
 func newTestTally() *Tally {
 	return &Tally{
-		IsForbidden: func(line string) bool { return strings.HasSuffix(line, "Error") },
+		FailPattern: regexp.MustCompile(`Error$`).FindString,
 		Mask:        strings.NewReplacer("hunter2", "***").Replace,
 	}
 }
@@ -38,14 +39,14 @@ func checksOfOutput(t *testing.T, text string) cluster.ProgramChecks {
 
 func TestAProgramsFirstFailureCounts(t *testing.T) {
 	failed := reportLine("always", false, "a")
-	for text, want := range map[string]string{
-		failed + reportLine("always", false, "b"):            "a",
-		reportLine("always", true, "a") + failed + "Error\n": "a",
-		"an Error\r\n" + failed:                              "an Error",
-		"\ufeff" + strings.TrimSpace(failed):                 "a",
-		reportLine("always", false, "is hunter2"):            "is ***",
+	for text, want := range map[string]cluster.FailedCheck{
+		failed + reportLine("always", false, "b"):            {Message: "a"},
+		reportLine("always", true, "a") + failed + "Error\n": {Message: "a"},
+		"an Error\r\n" + failed:                              {Message: "an Error", Pattern: "Error"},
+		"\ufeff" + strings.TrimSpace(failed):                 {Message: "a"},
+		reportLine("always", false, "is hunter2"):            {Message: "is ***"},
 	} {
-		require.Equal(t, &cluster.FailedCheck{Message: want}, checksOfOutput(t, text).Failure, text)
+		require.Equal(t, &want, checksOfOutput(t, text).Failure, text)
 	}
 }
 
