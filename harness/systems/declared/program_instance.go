@@ -2,6 +2,7 @@ package declared
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -48,12 +49,20 @@ func (s *System) startProgram(at cluster.Node) (*programInstance, error) {
 	return p, nil
 }
 
-// forwardLines sends each line of the program's output to p.answers, and closes that channel when the output ends.
+// sdkNotice begins the line that Antithesis's Python SDK prints to standard output when it finds [assertionsVariable].
+// An empty line follows it.
+const sdkNotice = "Assertion output will be sent to: "
+
+// forwardLines sends each line of the program's output to p.answers, apart from empty lines and [sdkNotice]. It closes
+// that channel when the output ends.
 func (p *programInstance) forwardLines() {
 	defer close(p.answers)
 	s := bufio.NewScanner(p.process.Stdout())
 	s.Buffer(nil, maxResponseBytes)
 	for s.Scan() {
+		if line := bytes.TrimSpace(s.Bytes()); len(line) == 0 || bytes.HasPrefix(line, []byte(sdkNotice)) {
+			continue
+		}
 		p.answers <- append([]byte(nil), s.Bytes()...)
 	}
 	p.readErr = s.Err()

@@ -117,6 +117,7 @@ func TestAmbiguousProgramResponseIsUnknown(t *testing.T) {
 		{read, `Picked up options`, "not one line with a JSON object"},
 		{cas, `{"is": "refused"}`, "it has no value"},
 		{write, `{"is": "ok"}`, ""},
+		{write, "Assertion output will be sent to: \"a\"\r\n\r\n" + `{"is": "ok"}`, ""},
 		{cas, `{"is": "ok"}`, ""},
 		{read, `{"is": "ok", "value": null, "took": 5}`, ""},
 		{read, "\ufeff" + `{"is": "ok", "value": 7}`, ""},
