@@ -45,7 +45,11 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 	// single success. A store that has not served since the healing gets no more than its time to recover.
 	for last := -1; !r.loop.Exhausted(); {
 		if r.loop.Counts().OK == last {
-			r.noteSymptom("the final reads did not end, because they stopped succeeding")
+			cause := "they stopped succeeding"
+			if last == before {
+				cause = "none of them succeeded"
+			}
+			r.noteSymptom("the final reads did not end, because %s", cause)
 			break
 		}
 		last = r.loop.Counts().OK
@@ -241,10 +245,11 @@ func (g nodeGenerator) Next(v workloads.View) workloads.Next {
 // replyCounter wraps a generator and counts the replies that the client could not parse.
 type replyCounter struct {
 	workloads.Generator
-	succeeded map[history.Func]bool // kinds of operation that have succeeded in this run
-	unparsed  int                   // unparsable replies, for kinds of operation not in succeeded
-	last      history.Op            // the latest operation with such an unparsed reply
-	others    int                   // all other completed operations
+	succeeded  map[history.Func]bool // kinds of operation that have succeeded in this run
+	unparsed   int                   // unparsable replies, for kinds of operation not in succeeded
+	last       history.Op            // the latest operation with such an unparsed reply
+	others     int                   // all other completed operations
+	unanswered int                   // those of the others that a client program did not answer in time
 }
 
 // Done counts the reply to op, and passes op on to the wrapped generator.
@@ -258,6 +263,9 @@ func (c *replyCounter) Done(op history.Op) {
 	} else {
 		c.others++
 	}
+	if op.EndedWith(history.ClientSilent) {
+		c.unanswered++
+	}
 	c.Generator.Done(op)
 }
 
@@ -266,6 +274,11 @@ func (c *replyCounter) Done(op history.Op) {
 //   - every reply to the final reads was unparsable;
 //   - the same kind of operation, such as a poll, never succeeded earlier in the run.
 func (c *replyCounter) isHopeless() bool { return c.unparsed > 0 && c.others == 0 }
+
+// areProgramsSilent reports whether client programs were asked, and have not answered anything in time.
+func (c *replyCounter) areProgramsSilent() bool {
+	return c.unanswered > 0 && c.unanswered == c.unparsed+c.others
+}
 
 // issue makes the clients take their operations from g. The returned replyCounter counts the
 // unparsable replies.

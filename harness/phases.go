@@ -23,6 +23,9 @@ const phaseDriving = "driving"
 // unparsedTimeout is how long the first phase lasts at least, if none of the store's answers can be understood.
 const unparsedTimeout = 2 * time.Second
 
+// firstAnswerTimeout is how long the first phase lasts at least, if no client program has answered yet.
+const firstAnswerTimeout = time.Minute
+
 // degradedTimeout replaces the time to recover if a node is down. The run cannot pass then, but the other nodes may
 // still show a lost write.
 const degradedTimeout = 5 * time.Second
@@ -105,6 +108,15 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 		return r.loop.Counts().OK > 0 || hopeless || r.nodesHaveExited()
 	}
 	err := r.drive(ctx, phaseDriving, r.test.RecoveryTime(), over)
+
+	// A client program's first answer is part of its start, which may take longer than the store's recovery.
+	if err == nil && replies.areProgramsSilent() && !r.test.traits().SimulatesPrograms() {
+		err = r.drive(ctx, phaseDriving, firstAnswerTimeout, over)
+	}
+	if err == nil && replies.areProgramsSilent() && !r.nodesHaveExited() {
+		r.noteSymptom("the client program answered nothing in time, so Senkei kept killing and replacing it; " +
+			"if it is only slow, raise --op-timeout")
+	}
 	return r.loop.Counts().OK > 0, err
 }
 

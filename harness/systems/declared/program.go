@@ -46,12 +46,13 @@ type programResponse struct {
 }
 
 // programClient delegates operations to a user-supplied client program. If an operation gets no response, the program
-// is killed, and the next call of Start obtains a new program.
+// is given up, and the next call of Start obtains another program.
 type programClient struct {
 	route
 	object history.Object
 
-	p *programInstance // nil if no program is running
+	p           *programInstance // nil if no program is running
+	hasTimedOut bool             // the latest question got no answer in time
 }
 
 // startError is the error for a client program that failed to start. The operation had no effect.
@@ -68,7 +69,7 @@ func (e *startError) Unwrap() []error {
 var _ cluster.Starter = (*programClient)(nil)
 
 func openProgram(s *System, at cluster.Node, o history.Object) *programClient {
-	s.programs.addClient()
+	s.programs.addClient(at.ID)
 	return &programClient{route: route{s: s, at: at}, object: o}
 }
 
@@ -125,7 +126,8 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 
 	e := Exchange{Node: at.ID, Input: in, Request: string(question), Is: "info"}
 	message, err := c.p.exchange(ctx, question, in.Key)
-	if errors.Is(err, context.DeadlineExceeded) {
+	c.hasTimedOut = errors.Is(err, context.DeadlineExceeded)
+	if c.hasTimedOut {
 		err = c.p.silenceError(err)
 	}
 	if list := exchange.FromContext(ctx); list != nil {
@@ -136,7 +138,7 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 		if stray, ok := errors.AsType[*unclearError](err); ok {
 			e.Answer, e.Why, e.unanswered = stray.answer, stray.why, false
 		}
-		c.killProgram() // a late answer would be mistaken for the answer to the next question
+		c.abandonProgram(err) // a late answer would be mistaken for the answer to the next question
 		c.s.trace(e)
 		return history.Output{}, err
 	}
@@ -158,14 +160,11 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 // interpret parses a client program's response. It returns the operation's result and the program's verdict,
 // such as "ok" or "fail". The verdict comes from the response's "is" field.
 func (c *programClient) interpret(message []byte, in history.Input) (out history.Output, is string, err error) {
-	t, err := parseProgramResponse(message)
+	t, err := c.p.parseAnswer(message)
 	if err != nil {
 		return out, "", err
 	}
-	if id, exists := t.fields["id"]; exists && formatValue(id) != fmt.Sprint(c.p.requests) {
-		return out, "", t.unclearf("the client program answered question %s instead of %d",
-			formatValue(id), c.p.requests)
-	}
+
 	is, _ = t.fields["is"].(string)
 	why, _ := t.fields["error"].(string)
 	switch is {
@@ -228,6 +227,21 @@ func (p programResponse) output(in history.Input, is string) (out history.Output
 	return out, nil
 }
 
+// abandonProgram gives up the program after an exchange that failed with err. It kills the program, unless the pool
+// lets it finish its start.
+func (c *programClient) abandonProgram(err error) {
+	if c.p.mayBeWarmingUp(err) && !c.usesLocks() && c.s.programs.warmUp(c.at.ID, c.p) {
+		c.p = nil
+		return
+	}
+	c.killProgram()
+}
+
+// usesLocks reports whether the client's program may hold a lock, which the next client to use it would inherit.
+func (c *programClient) usesLocks() bool {
+	return slices.Contains([]history.Object{history.OnLock, history.OnFencedLock, history.OnLease}, c.object)
+}
+
 func (c *programClient) killProgram() {
 	if c.p != nil {
 		c.p.kill()
@@ -235,17 +249,14 @@ func (c *programClient) killProgram() {
 	c.p = nil
 }
 
-// Close returns the client's program to the pool for reuse.
-//
-// If the client operates on locks, Close kills the program instead. The program may still hold a lock, which
-// the next client to use the program would inherit.
+// Close returns the client's program to the pool for reuse, or kills it if it may hold a lock.
 func (c *programClient) Close() error {
-	if slices.Contains([]history.Object{history.OnLock, history.OnFencedLock, history.OnLease}, c.object) {
+	if c.usesLocks() {
 		c.killProgram()
 	}
 	if c.p != nil {
 		c.s.programs.put(c.at.ID, c.p)
 	}
-	c.s.programs.removeClient()
+	c.s.programs.removeClient(c.at.ID, c.hasTimedOut)
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 // comes.
 
 const (
-	// programStartTimeout is how long a client program may take to begin reading its input.
+	// programStartTimeout is how long a client program may take to begin reading its input, and again for its first answer.
 	programStartTimeout = time.Minute
 	// programPollInterval is the interval for polling whether the program has begun to read.
 	programPollInterval = 5 * time.Millisecond
@@ -28,6 +28,8 @@ type programInstance struct {
 	answers  chan []byte // lines from stdout; closed when the output ends
 	requests int         // number of requests sent
 	readErr  error       // why the output could not be read to its end; valid once answers is closed
+
+	isSimulated bool
 }
 
 // startProgram starts a client program for a node.
@@ -44,7 +46,7 @@ func (s *System) startProgram(at cluster.Node) (*programInstance, error) {
 		return nil, err
 	}
 
-	p := &programInstance{runningProgram: program, answers: make(chan []byte, 1)}
+	p := &programInstance{runningProgram: program, answers: make(chan []byte, 1), isSimulated: s.o.StartProgram != nil}
 	go p.forwardLines()
 	return p, nil
 }
@@ -116,6 +118,21 @@ func (p *programInstance) exchange(ctx context.Context, question []byte, key str
 	}
 }
 
+// parseAnswer parses a line of the program. It fails if the line has the id of another question than the latest.
+func (p *programInstance) parseAnswer(line []byte) (programResponse, error) {
+	answer, err := parseProgramResponse(line)
+	if id, exists := answer.fields["id"]; exists && formatValue(id) != fmt.Sprint(p.requests) {
+		err = answer.unclearf("the client program answered question %s instead of %d", formatValue(id), p.requests)
+	}
+	return answer, err
+}
+
+// mayBeWarmingUp reports whether the error of an exchange may be due to the program's start; see [warmingPrograms].
+// That is never so in a simulation, where computing takes no time, and where stored runs depend on each kill.
+func (p *programInstance) mayBeWarmingUp(err error) bool {
+	return p.requests == 1 && !p.isSimulated && errors.Is(err, context.DeadlineExceeded)
+}
+
 // exitError kills the program, and returns an error of the form "the client program ended <when>". An example
 // of "when" is "without an answer". The error also quotes the line of the program's stderr that explains its end.
 func (p *programInstance) exitError(when string) error {
@@ -143,6 +160,10 @@ func (p *programInstance) silenceError(timeout error) error {
 		return fmt.Errorf("the store did not answer in time, so Senkei killed the client program%.0w", timeout)
 	case ProgramHangs:
 		return programFailure{fmt.Errorf("the client program hung without asking the store%s%.0w", place, timeout)}
+	}
+
+	if p.mayBeWarmingUp(timeout) {
+		place = ", at its first question"
 	}
 	return programSilence{fmt.Errorf("the client program did not answer in time%s%.0w", place, timeout)}
 }

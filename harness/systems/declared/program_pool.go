@@ -16,38 +16,65 @@ type programPool struct {
 	starting chan struct{} // semaphore; one slot per program that is still starting
 
 	mu      sync.Mutex
-	idle    map[history.NodeID][]*programInstance
+	nodes   map[history.NodeID]*nodePrograms
 	clients int // number of open clients
 }
 
-// addClient counts a newly opened client.
-func (pool *programPool) addClient() {
+// nodePrograms is one node's part of a [programPool].
+type nodePrograms struct {
+	idle    []*programInstance
+	warming warmingPrograms
+	clients int // number of open clients
+}
+
+// addClient counts a newly opened client of a node.
+func (pool *programPool) addClient(id history.NodeID) {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()
+	if pool.nodes[id] == nil {
+		pool.nodes[id] = &nodePrograms{}
+	}
+	pool.nodes[id].clients++
 	pool.clients++
 }
 
-// removeClient counts a closed client. When the last one closes, all idle programs are killed.
-func (pool *programPool) removeClient() {
+// removeClient counts a closed client. When the last one closes, all idle programs are killed. So are the warming
+// ones, unless that client has timed out: a run replaces such a client, and its successor needs them.
+func (pool *programPool) removeClient(id history.NodeID, hasTimedOut bool) {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()
+	pool.nodes[id].clients--
 	pool.clients--
 	if pool.clients > 0 {
 		return
 	}
-	for _, programs := range pool.idle {
-		for _, p := range programs {
+
+	for _, node := range pool.nodes {
+		for _, p := range node.idle {
 			p.kill()
 		}
+		node.idle = nil
+
+		if !hasTimedOut {
+			node.warming.killAll()
+		}
 	}
-	clear(pool.idle)
+}
+
+// warmUp takes over a program whose first answer is overdue. It reports false if each of the node's clients has left
+// one already.
+func (pool *programPool) warmUp(id history.NodeID, p *programInstance) bool {
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	node := pool.nodes[id]
+	return node.warming.add(p, node.clients)
 }
 
 // put returns a program to the node's pool. The program must have no request outstanding.
 func (pool *programPool) put(id history.NodeID, p *programInstance) {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()
-	pool.idle[id] = append(pool.idle[id], p)
+	pool.nodes[id].idle = append(pool.nodes[id].idle, p)
 }
 
 // get returns an idle program for the node. If there is none, get starts a new program and waits until that program
@@ -79,10 +106,15 @@ func (pool *programPool) get(
 func (pool *programPool) popIdle(id history.NodeID) *programInstance {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()
-	all := pool.idle[id]
+	node := pool.nodes[id]
+	if p := node.warming.take(); p != nil {
+		return p
+	}
+
+	all := node.idle
 	if len(all) == 0 {
 		return nil
 	}
-	pool.idle[id] = all[:len(all)-1]
+	node.idle = all[:len(all)-1]
 	return all[len(all)-1]
 }

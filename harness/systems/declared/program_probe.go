@@ -34,9 +34,10 @@ type probeRequest struct {
 // programProbe holds a running copy of the user's client program that Senkei uses only to ask about the status
 // of one node, such as whether the node is ready or who its leader is.
 type programProbe struct {
-	turn chan struct{}    // semaphore that guards the other fields
-	p    *programInstance // nil if no program is running
-	idle *time.Timer      // kills p once it is idle; nil before the first question
+	turn    chan struct{}    // semaphore that guards the other fields
+	p       *programInstance // nil if no program is running
+	idle    *time.Timer      // kills p once it is idle; nil before the first question
+	warming warmingPrograms
 }
 
 // askProgram asks the user's client program about the state of a node. f says what we want to know, such as
@@ -57,23 +58,25 @@ func (s *System) askProgram(ctx context.Context, at cluster.Node, f string) (res
 		return response{}, err
 	}
 	probe.p.requests++
-	id := probe.p.requests
-	question, err := json.Marshal(probeRequest{id, at.ID, at.Ports, f})
+	question, err := json.Marshal(probeRequest{probe.p.requests, at.ID, at.Ports, f})
 	if err != nil {
 		return response{}, err
 	}
+
 	var answer programResponse
 	line, err := probe.p.exchange(ctx, question, "")
-	if err == nil {
-		answer, err = parseProgramResponse(line)
+	if probe.p.mayBeWarmingUp(err) && probe.warming.add(probe.p, 1) {
+		probe.p = nil
+		return response{}, err
 	}
-	if got, has := answer.fields["id"]; has && formatValue(got) != fmt.Sprint(id) {
-		err = answer.unclearf("the client program answered question %s instead of %d", formatValue(got), id)
+	if err == nil {
+		answer, err = probe.p.parseAnswer(line)
 	}
 	if err != nil {
 		probe.kill() // a late answer would be mistaken for the answer to the next question
 		return response{}, err
 	}
+
 	a := response{text: string(line), doc: answer.fields}
 	if answer.fields["is"] != "ok" {
 		a.serverError = answer.line
@@ -86,6 +89,9 @@ func (s *System) askProgram(ctx context.Context, at cluster.Node, f string) (res
 // If ctx ends first, start returns but leaves the program running, so that the next call can go on waiting for
 // it. If every timeout killed the program, one that starts slowly would never get to answer.
 func (probe *programProbe) start(ctx context.Context, launch func() (*programInstance, error)) error {
+	if probe.p == nil {
+		probe.p = probe.warming.take()
+	}
 	if probe.p == nil {
 		p, err := launch()
 		if err != nil {
@@ -114,6 +120,7 @@ func (probe *programProbe) killIfIdle() {
 	select {
 	case probe.turn <- struct{}{}:
 		probe.kill()
+		probe.warming.killAll()
 		<-probe.turn
 	default: // a question is under way; the timer restarts when it ends
 	}

@@ -170,6 +170,7 @@ func (p *localProgram) IsReading() bool {
 
 func (p *localProgram) Send(ctx context.Context, line []byte, _ string) error {
 	// Unblock the write if the program has stopped reading.
+	_ = p.in.SetWriteDeadline(time.Time{}) // an earlier call may have set one
 	defer context.AfterFunc(ctx, func() { _ = p.in.SetWriteDeadline(time.Unix(1, 0)) })()
 	_, err := p.in.Write(line)
 	return err

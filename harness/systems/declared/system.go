@@ -72,7 +72,7 @@ func New(d *Description, o Options) cluster.System {
 		dataDirs: map[history.NodeID]string{},
 		programs: programPool{
 			starting: make(chan struct{}, maxConcurrentStarts),
-			idle:     map[history.NodeID][]*programInstance{},
+			nodes:    map[history.NodeID]*nodePrograms{},
 		},
 		watches: watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
 		values:  newValueMasker(d.secrets.values),

@@ -62,6 +62,9 @@ type Trial struct {
 	tried    []triedObject
 	reported map[string]bool // functions, and topics such as "leader", that have been reported
 
+	// warmUp is the time that a client program gets for its first answer, besides the timeout; see tryFirstChange.
+	warmUp time.Duration
+
 	minLatency map[operationKind]time.Duration
 	hasServed  bool // an operation of a script has succeeded
 	hasChanged bool // a change has succeeded, in a script or not
@@ -386,6 +389,10 @@ func (t *Trial) checkOperation(
 func (t *Trial) invoke(
 	ctx context.Context, client cluster.Client, o history.Object, in history.Input, within time.Duration,
 ) (history.Output, error) {
+	if within != silentTimeout { // any operation may be the first of its program
+		within += t.warmUp
+	}
+
 	t.exchanges = nil
 	var out history.Output
 	err := cluster.StartClient(ctx, client)

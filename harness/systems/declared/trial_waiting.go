@@ -117,12 +117,36 @@ func (t *Trial) reportStartError(err error) bool {
 	return true
 }
 
+// tryFirstChange is like tryChange, but gives a client program as long for its first answer as a run does. It sets
+// t.warmUp from the time that the program took.
+func (t *Trial) tryFirstChange(ctx context.Context, at cluster.Node) error {
+	hasRealProgram := t.d.Program != nil && t.o.StartProgram == nil
+	if !hasRealProgram || t.hasChanged {
+		return t.tryChange(ctx, at)
+	}
+
+	// The first attempt is short, because a store that is still starting may lose the request.
+	began := time.Now()
+	err := t.tryChange(ctx, at)
+	if _, isSilent := errors.AsType[programSilence](err); isSilent {
+		t.logTo(t.out, fmt.Sprintf("  waiting up to %v for the client program's first answer", programStartTimeout))
+		began = time.Now()
+		err = t.tryChangeWithin(ctx, at, programStartTimeout)
+	}
+
+	if _, isSilent := errors.AsType[programSilence](err); !isSilent {
+		t.warmUp = time.Since(began)
+	}
+	return err
+}
+
 // awaitService waits until t.at accepts a change. If that node keeps refusing while another one serves, as a
 // follower may, the trial moves on to the other node. If the store never serves, the trial stops.
 func (t *Trial) awaitService(ctx context.Context) {
 	if t.stopped {
 		return
 	}
+	try := t.tryFirstChange
 	began, refusals := time.Now(), 0
 	var server history.NodeID
 	var answer string
@@ -130,7 +154,9 @@ func (t *Trial) awaitService(ctx context.Context) {
 	var isUnavailable bool
 	goal := func() string { return fmt.Sprintf("%s to accept a change%s", t.at.ID, answer) }
 	t.awaitFirstAnswer(ctx, goal, func() bool {
-		err = t.tryChange(ctx, t.at)
+		err = try(ctx, t.at)
+		try = t.tryChange
+
 		answer, isUnavailable = t.quoteFinalExchange(), t.looksUnavailable(err)
 		if asked := t.finalExchange().Node; err == nil && asked != "" && !t.d.asksLeader() {
 			t.at = t.inner().node(asked) // a not-leader rule may have led to another node, whose faults matter more
