@@ -181,9 +181,17 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 		}
 	}
 	slices.SortStableFunc(s.faultEvents, func(a, b faultEvent) int { return cmp.Compare(a.effectiveAt, b.effectiveAt) })
+
+	firstSilent, firstAnswered := end, end
 	for _, ops := range keys {
 		for i := range ops {
 			op := &ops[i]
+			if op.EndedWith(history.ClientSilent) {
+				firstSilent = min(firstSilent, op.End)
+			} else {
+				firstAnswered = min(firstAnswered, op.Start)
+			}
+
 			s.opened.add(op.Start)
 			if op.Ended() {
 				s.closed.add(op.End)
@@ -193,6 +201,11 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 				s.add(op)
 			}
 		}
+	}
+
+	// Until a client program first answers in time, it may still be starting, which is no outage of the store.
+	if firstSilent <= firstAnswered && firstAnswered < end {
+		s.ended.markUnobserved(0, firstAnswered)
 	}
 	return s
 }

@@ -1,12 +1,14 @@
 package expect
 
 import (
+	"maps"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/history"
 )
 
 func TestAStoreThatHadNoTimeIsNotSaidNeverToRecover(t *testing.T) {
@@ -27,4 +29,17 @@ func TestWritesOnImpairedNodesAreCounted(t *testing.T) {
 		describeAvailability(e, impaired, 0, nil))
 	require.Equal(t, []string{"Besides, too many nodes were down, starting or cut off for about 6.0 s."},
 		describeAvailability(e, checker.Service{}, 6*time.Second, nil))
+}
+
+func TestTheStartOfClientProgramsIsNoOutage(t *testing.T) {
+	hasOutage := func(ops ...history.Op) bool {
+		a := Availability{Periods: []Period{{0, 10 * time.Second, Healthy}}}
+		return len(a.collectStats(maps.All(map[string][]history.Op{"k": ops})).outages(nil)) > 0
+	}
+	silent, served := lostWrite(1, 3, history.ClientSilent), write(9, 9.1, history.OK)
+
+	require.False(t, hasOutage(silent, served))
+	require.True(t, hasOutage(silent))
+	require.True(t, hasOutage(write(0, 0.1, history.OK), silent, served))
+	require.True(t, hasOutage(lostWrite(1, 3, history.OtherError), served))
 }
