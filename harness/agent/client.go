@@ -85,7 +85,8 @@ func (c Client) Listens(ctx context.Context, port int) error {
 		return err
 	}
 	if !accepted {
-		return fmt.Errorf("nothing in the container accepts connections from outside on port %d", port)
+		return fmt.Errorf("nothing in the container accepts TCP connections from outside on port %d; "+
+			"if that is a UDP port, remove this check", port)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ const (
 // Rules is the complete set of network faults that an agent applies.
 type Rules struct {
 	// The addresses to cut off. The agent drops packets that come from an address in Cut, and packets that
-	// go to an address in Mute.
+	// go to an address in Mute. Mute spares UDP, whose sender would get an error, so its receiver must drop that.
 	//
 	// Two kinds of packet pass: those of the agent's control port, and TCP acknowledgements without data, which
 	// the opposite direction needs.

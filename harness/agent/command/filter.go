@@ -27,7 +27,7 @@ import (
 //	         from a peer in Rules.Shaped    queue for the shaper, or reject with a TCP reset
 //	output:  from the agent's control port  accept
 //	         during a power cut             see powerRules
-//	         to a peer in Rules.Mute        jump to cut, or drop if it is in Rules.BothWays
+//	         to a peer in Rules.Mute        unless UDP: jump to cut, or drop if it is in Rules.BothWays
 //	cut:     a TCP ACK without data         accept
 //	         anything else                  drop
 //

@@ -78,7 +78,8 @@ func TestALinkThatIsCutBothWaysDropsEveryPacket(t *testing.T) {
 
 	drop := &expr.Verdict{Kind: expr.VerdictDrop}
 	require.Contains(t, chains[1], append(matchSource(peer), drop))
-	require.Contains(t, chains[2], append(matchDestination(peer), drop))
+	require.Contains(t, chains[2], append(append(matchDestination(peer), matchAllButUDP()...), drop),
+		"a node that sends UDP would get EPERM")
 }
 
 func TestAnAgentWithoutATokenDoesNotStart(t *testing.T) {

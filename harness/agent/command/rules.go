@@ -41,7 +41,8 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 		&expr.Verdict{Kind: expr.VerdictAccept},
 	})
 	// Links between nodes are cut on the receiver's side. A drop on the sender's side would make sendto fail
-	// with EPERM, whereas a real network drops silently. Only packets to clients are cut in the output chain.
+	// with EPERM, whereas a real network drops silently. Only packets to clients are cut in the output chain,
+	// and for the same reason none of UDP.
 	for _, p := range r.Cut {
 		input = append(input, append(matchSource(p), cutVerdict(r, p)))
 	}
@@ -54,7 +55,7 @@ func ruleset(r agent.Rules, controlPort uint16) [3][][]expr.Any {
 	}
 	output := append([][]expr.Any{acceptPort(0, controlPort)}, powerOutput...)
 	for _, p := range r.Mute {
-		output = append(output, append(matchDestination(p), cutVerdict(r, p)))
+		output = append(output, append(slices.Concat(matchDestination(p), matchAllButUDP()), cutVerdict(r, p)))
 	}
 	return [3][][]expr.Any{cutRules(), input, output}
 }
@@ -76,6 +77,13 @@ func resetRules(peer netip.Addr) [][]expr.Any {
 	return [][]expr.Any{
 		append(slices.Concat(tcp, matchAnyFlag(rst)), &expr.Verdict{Kind: expr.VerdictAccept}),
 		append(tcp, &expr.Reject{Type: unix.NFT_REJECT_TCP_RST}),
+	}
+}
+
+func matchAllButUDP() []expr.Any {
+	return []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: []byte{unix.IPPROTO_UDP}},
 	}
 }
 

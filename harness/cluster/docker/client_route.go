@@ -15,19 +15,22 @@ import (
 
 // This file connects clients to the nodes. Each port of a node has a gate on 127.0.0.1 (see gate.go). The gate dials
 // the node's container directly if this machine has the run's bridge, and otherwise through the relay (see relay.go).
+// Datagrams to the same addresses need the bridge (see udp_proxy.go).
 
 // openGates gives each port of each node a gate. The addresses of the nodes and the relay must be known.
 func (c *Cluster) openGates() error {
-	dial := c.relay.Dial
 	if c.hasBridge {
-		dial = dialTCP
+		c.udp.bridge = c.nodes[c.order[0]].clients
 	}
 
 	for _, n := range c.nodes {
-		if err := n.openGates(dial); err != nil {
+		if err := n.openGates(&c.udp, c.dialAsClient); err != nil {
 			return fmt.Errorf("open a local port for %s: %w", n.id, err)
 		}
 	}
+
+	c.udp.fail = c.recordFailure
+	c.udp.start()
 
 	// In a compose file, another service may answer on a node's behalf.
 	if c.layout != nil {
@@ -42,8 +45,8 @@ func (c *Cluster) openGates() error {
 
 // openGates opens the node's gates. They keep the distances between its ports, from which a client library may work
 // out one address from another.
-func (n *node) openGates(dial func(ctx context.Context, address string) (net.Conn, error)) error {
-	reserved, err := loopback.ReserveEach(n.described)
+func (n *node) openGates(udp *udpProxy, dial func(ctx context.Context, address string) (net.Conn, error)) error {
+	reserved, err := n.reservePorts(udp)
 	if err != nil {
 		return err
 	}
@@ -68,6 +71,57 @@ func (n *node) openGates(dial func(ctx context.Context, address string) (net.Con
 		n.ports[p.Name] = g.address()
 	}
 	return nil
+}
+
+// reservePorts reserves a local port for each of the node's ports, and has udp listen there.
+func (n *node) reservePorts(udp *udpProxy) (reserved []loopback.Port, err error) {
+	// A reservation covers only TCP, so another program may use the number for UDP.
+	const tries = 10
+	for range tries {
+		reserved, err = loopback.ReserveEach(n.described)
+		if err != nil {
+			return nil, err
+		}
+
+		err = udp.listen(n, reserved)
+		if err == nil {
+			return reserved, nil
+		}
+		loopback.Release(reserved)
+	}
+	return nil, err
+}
+
+// routeTimeout is how long the clients' route to a node may take to connect before it counts as cut.
+const routeTimeout = 500 * time.Millisecond
+
+// Answers returns nil if clients can reach the node, and it passes its readiness check promptly.
+//
+// A node may have no such check, as is usual with UDP. So the route is tested by itself, at the agent's port for link
+// tests.
+func (c *Cluster) Answers(ctx context.Context, id history.NodeID) error {
+	if err := c.Shell.Answers(ctx, id); err != nil {
+		return err
+	}
+
+	c.addressMu.RLock()
+	defer c.addressMu.RUnlock()
+	ctx, cancel := context.WithTimeout(ctx, routeTimeout)
+	defer cancel()
+
+	conn, err := c.dialAsClient(ctx, addr(c.nodes[id].ip.String(), c.agentPort+1))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err
+}
+
+// dialAsClient connects to an address on the run's network, by the route that clients take.
+func (c *Cluster) dialAsClient(ctx context.Context, address string) (net.Conn, error) {
+	if c.hasBridge {
+		return dialTCP(ctx, address)
+	}
+	return c.relay.Dial(ctx, address)
 }
 
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {

@@ -53,6 +53,7 @@ type Cluster struct {
 
 	relay     *agent.Relay // nil until startRelay is called
 	hasBridge bool         // the containers can be dialled directly; otherwise clients go through the relay
+	udp       udpProxy
 
 	failure        atomic.Pointer[error] // see RuntimeFailure
 	isDisconnected atomic.Bool           // the relay was closed on purpose
@@ -171,6 +172,8 @@ func (c *Cluster) closeConnections() error {
 	if c.relay != nil {
 		err = c.relay.Close()
 	}
+
+	c.udp.close()
 
 	// The gates come after the relay, whose end interrupts the connections that wait for a stalled daemon.
 	for _, n := range c.nodes {

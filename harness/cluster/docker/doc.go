@@ -8,7 +8,7 @@
 //
 // One more container, the relay, carries commands from the daemon's API to the agents, whose ports are not published.
 // Clients dial a "gate" on 127.0.0.1, a proxy in this process that refuses connections while its node does not listen.
-// A request to a dead node therefore fails, as it does with local processes.
+// A request to a dead node therefore fails, as it does with local processes. Another proxy forwards UDP.
 //
 // A program that is given as a binary runs without any privileges. If the daemon runs on this machine, the program sees
 // the system folders and its own files, read-only. One that is given as an image runs as it would under "docker run".

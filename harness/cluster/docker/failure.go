@@ -21,8 +21,8 @@ const relayTimeout = 20 * time.Second
 
 var _ traits.FailureReporter = (*Cluster)(nil)
 
-// RuntimeFailure returns the first failure of the relay or of an agent, or nil. It does not block, and also works after
-// Close. An agent's failure is noticed when its node is inspected.
+// RuntimeFailure returns the first failure of the relay, an agent or the UDP proxy, or nil. It does not block, and also
+// works after Close. An agent's failure is noticed when its node is inspected.
 func (c *Cluster) RuntimeFailure() error {
 	if !c.isDisconnected.Load() && c.relay.HasEnded() {
 		c.recordFailure(errors.New("the relay to the nodes has stopped, or its connection through the Docker API broke"))

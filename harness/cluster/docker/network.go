@@ -98,6 +98,7 @@ func (c *Cluster) LoseClients(ctx context.Context, lost cluster.ClientLoss, ids 
 	defer c.rulesMu.Unlock()
 	return live.Each("cut clients off from", ids, c.nodes, func(n *node) error {
 		n.rules.clientLoss = lost
+		n.losesAnswers.Store(lost.Answers) // the agent mutes no UDP
 		return n.agent.Apply(ctx, c.agentRules(n))
 	})
 }

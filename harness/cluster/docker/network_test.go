@@ -1,16 +1,21 @@
 package docker
 
 import (
+	"context"
+	"net"
 	"net/http/httptest"
 	"net/netip"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/agent"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
+	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/harness/loopback"
 )
 
 // fakeKernel holds the rules that an agent was last given.
@@ -53,4 +58,27 @@ func TestAgentsKnowWhichLinksAreCutBothWays(t *testing.T) {
 
 	require.NoError(t, c.LoseClients(ctx, cluster.ClientLoss{Requests: true, Answers: true}, "n2"))
 	require.Equal(t, []netip.Addr{c.nodes["n2"].clients}, n2.BothWays)
+}
+
+// alwaysReady is a system without a readiness check.
+type alwaysReady struct{ cluster.System }
+
+func (alwaysReady) Ready(context.Context, cluster.Node) error { return nil }
+
+func TestANodeWithoutACheckAnswersOnlyIfClientsReachIt(t *testing.T) {
+	testPort, err := loopback.Reserve()
+	require.NoError(t, err)
+	defer testPort.Release()
+	address := netip.MustParseAddrPort(testPort.String())
+
+	c := newCluster(nil, alwaysReady{clustertest.System(t)}, history.OnRegister, Options{}, two)
+	c.hasBridge, c.nodes["n1"].ip, c.agentPort = true, address.Addr(), int(address.Port())-1
+	c.Shell = live.New(c.sys, c.object, map[history.NodeID]live.Address{"n1": {}}, time.Minute)
+	defer c.Shell.Close()
+	require.Error(t, c.Answers(t.Context(), "n1"))
+
+	listener, err := net.Listen("tcp", testPort.String())
+	require.NoError(t, err)
+	defer listener.Close()
+	require.Eventually(t, func() bool { return c.Answers(t.Context(), "n1") == nil }, time.Minute, time.Millisecond)
 }

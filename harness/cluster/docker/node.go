@@ -37,6 +37,8 @@ type node struct {
 
 	// gateTargets holds the addresses that the gates dial. It needs no lock, so that a swap holds up no client.
 	gateTargets atomic.Pointer[cluster.Ports]
+	// losesAnswers mirrors rules.clientLoss.Answers for the [udpProxy], which cannot wait for a lock either.
+	losesAnswers atomic.Bool
 
 	described   []cluster.Port // as the system or the compose file asks for them
 	portNumbers map[string]int // container port numbers by name

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -163,7 +164,8 @@ func (c *Cluster) launches() map[history.NodeID]cluster.Launch {
 func (c *Cluster) awaitReady(ctx context.Context, n *node) error {
 	return c.While(ctx, n.id, func(ctx context.Context) error {
 		at := cluster.Node{ID: n.id, Ports: n.ports, Listens: c.listens(n)}
-		err := live.Serves(ctx, c.sys, at, func(ctx context.Context) error { return c.exitError(ctx, n) }, c)
+		stopped := func(ctx context.Context) error { return cmp.Or(c.exitError(ctx, n), c.RuntimeFailure()) }
+		err := live.Serves(ctx, c.sys, at, stopped, c)
 		if err != nil {
 			return err
 		}

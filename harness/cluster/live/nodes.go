@@ -195,6 +195,9 @@ func Form(
 		if err == nil {
 			return nil
 		}
+		if runtime, ok := w.(traits.FailureReporter); ok && runtime.RuntimeFailure() != nil {
+			return Final{Err: runtime.RuntimeFailure()}
+		}
 		if exited := SideBySide(ids, func(n history.NodeID) error { return exitError(ctx, n) }); exited != nil {
 			return Final{Err: fmt.Errorf("%w\n%w", err, exited)}
 		}

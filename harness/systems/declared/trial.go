@@ -129,7 +129,11 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 	t.cluster = c
 	roles := cluster.RolesOf(c)
 	t.problems = append(t.problems, t.d.unsoundFailRules()...)
-	if !t.checkHealthyCluster(ctx, roles) {
+	isHealthy := t.checkHealthyCluster(ctx, roles)
+	if err := t.runtimeFailure(); err != nil {
+		return nil, err
+	}
+	if !isHealthy {
 		t.logHeading("Nothing else was tried.")
 		return t.problems, nil
 	}
@@ -139,7 +143,7 @@ func (t *Trial) Run(ctx context.Context, c cluster.Cluster) ([]string, error) {
 		return nil, err
 	}
 	if t.reportExits(ctx) {
-		return t.problems, nil
+		return t.problems, t.runtimeFailure()
 	}
 	if err := t.checkSupportingRoles(ctx, c); err != nil {
 		return nil, err

@@ -80,8 +80,9 @@ func (t *Trial) awaitFirstAnswer(ctx context.Context, goal func() string, done f
 }
 
 // reportExits stops the trial if a node has exited, and shows the node's log. It reports whether the trial is
-// stopped. Call it only while every node should run.
+// stopped. Call it only while every node should run. A failure of the runtime stops the trial too.
 func (t *Trial) reportExits(ctx context.Context) bool {
+	t.stopped = t.stopped || t.runtimeFailure() != nil
 	witness, err := cluster.As[traits.ExitReporter](t.cluster)
 	if err != nil || t.stopped {
 		return t.stopped
@@ -101,6 +102,16 @@ func (t *Trial) reportExits(ctx context.Context) bool {
 		t.stopped = true
 	}
 	return t.stopped
+}
+
+// runtimeFailure returns the failure of a part of the runtime, for which neither the description nor the store is to
+// blame, or nil.
+func (t *Trial) runtimeFailure() error {
+	runtime, err := cluster.As[traits.FailureReporter](t.cluster)
+	if err != nil {
+		return nil
+	}
+	return runtime.RuntimeFailure()
 }
 
 // reportStartError stops the trial if err says that the client program failed to start, and reports whether so.
@@ -128,7 +139,7 @@ func (t *Trial) tryFirstChange(ctx context.Context, at cluster.Node) error {
 	// The first attempt is short, because a store that is still starting may lose the request.
 	began := time.Now()
 	err := t.tryChange(ctx, at)
-	if _, isSilent := errors.AsType[programSilence](err); isSilent {
+	if _, isSilent := errors.AsType[programSilence](err); isSilent && !t.reportExits(ctx) {
 		t.logTo(t.out, fmt.Sprintf("  waiting up to %v for the client program's first answer", programStartTimeout))
 		began = time.Now()
 		err = t.tryChangeWithin(ctx, at, programStartTimeout)

@@ -59,6 +59,8 @@ type data struct {
 	GRPC  *grpcDraft
 	Start *startDraft
 	Keys  string // the URL path that precedes a key
+
+	IsUDPOnly bool // the nodes have no TCP port
 }
 
 var unsafeInName = regexp.MustCompile(`[^\pL\pN_-]+`)
@@ -72,6 +74,7 @@ func Write(w io.Writer, in Input) error {
 		if groups := in.Project.Groups("", 0); len(groups) > 0 {
 			d.Nodes = groups[0].Names()
 			d.Port = commonPort(groups[0].Services)
+			d.IsUDPOnly = isUDPOnly(groups[0].Services)
 			d.Data = dataFolder(groups[0].Services)
 			d.Like = knownStore(groups[0].Services[0].Image, in.Known)
 		}
@@ -79,6 +82,7 @@ func Write(w io.Writer, in Input) error {
 	if server := in.Go.Server; server != nil {
 		usesHTTP := in.Client == "" && len(in.Methods) == 0
 		d.Start = server.draftStart(usesHTTP)
+		d.IsUDPOnly = d.Start.IsUDPOnly
 		d.Start.Others = slices.DeleteFunc(slices.Clone(in.Go.Others), func(other string) bool {
 			return d.Start.Coordinator != nil && other == d.Start.Coordinator.Package
 		})
@@ -118,6 +122,12 @@ func commonPort(nodes []*services.Service) int {
 		port = s.Ports[0]
 	}
 	return port
+}
+
+// isUDPOnly reports whether the first node that lists ports has only UDP ports.
+func isUDPOnly(nodes []*services.Service) bool {
+	i := slices.IndexFunc(nodes, func(s *services.Service) bool { return len(s.Ports) > 0 })
+	return i >= 0 && nodes[i].IsUDPOnly
 }
 
 var (

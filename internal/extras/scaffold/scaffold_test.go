@@ -2,6 +2,9 @@ package scaffold
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -32,5 +35,25 @@ func TestEveryFirstDescriptionIsValid(t *testing.T) {
 		_, err := declared.Read(text.Bytes(), name, ".")
 		require.NoError(t, err, text.String())
 		golden.Equal(t, name, text.String())
+	}
+}
+
+func TestComposedNodesOnUDPHaveNoCheckOnTCP(t *testing.T) {
+	for ports, hasCheck := range map[string]bool{
+		`ports: ["8080/udp"]`:       false,
+		`expose: ["8080/udp"]`:      false,
+		`ports: ["53/udp", "8080"]`: true,
+	} {
+		dir := t.TempDir()
+		compose := "services: {db1: {image: mine}, db2: {image: mine, " + ports + "}}"
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "compose.yaml"), []byte(compose), 0o644))
+
+		draft, err := Create(t.Context(), filepath.Join(dir, "system.yaml"), Sources{})
+		require.NoError(t, err)
+		text, err := os.ReadFile(draft.Path)
+		require.NoError(t, err)
+
+		require.Contains(t, string(text), "\n  port: 8080", ports)
+		require.Equal(t, hasCheck, strings.Contains(string(text), "tcp: client"), ports)
 	}
 }

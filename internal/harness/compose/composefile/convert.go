@@ -118,7 +118,8 @@ func (c *converter) service(in types.ServiceConfig) *services.Service {
 		Domain:     in.DomainName,
 		ExtraHosts: slices.Sorted(slices.Values(in.ExtraHosts.AsList(":"))),
 		Sysctls:    in.Sysctls,
-		Ports:      tcpPorts(in),
+		Ports:      slices.Concat(portsOf(in, "tcp"), portsOf(in, "udp")),
+		IsUDPOnly:  len(portsOf(in, "tcp")) == 0 && len(portsOf(in, "udp")) > 0,
 		Health:     health(in.HealthCheck),
 		DependsOn:  c.dependencies(in),
 	}
@@ -215,15 +216,19 @@ func ulimits(in map[string]*types.UlimitsConfig) []services.Ulimit {
 	return limits
 }
 
-func tcpPorts(in types.ServiceConfig) []int {
+// portsOf returns the service's ports of one protocol, first the published ones and then the exposed ones.
+func portsOf(in types.ServiceConfig, protocol string) []int {
+	matches := func(name string) bool { return strings.EqualFold(cmp.Or(name, "tcp"), protocol) }
+
 	var ports []int
 	for _, p := range in.Ports {
-		if p.Protocol != "udp" {
+		if matches(p.Protocol) {
 			ports = append(ports, int(p.Target))
 		}
 	}
 	for _, exposed := range in.Expose {
-		if number, err := strconv.Atoi(strings.TrimSuffix(exposed, "/tcp")); err == nil {
+		digits, suffix, _ := strings.Cut(exposed, "/")
+		if number, err := strconv.Atoi(digits); err == nil && matches(suffix) {
 			ports = append(ports, number)
 		}
 	}

@@ -70,8 +70,9 @@ type Service struct {
 	Address    netip.Addr // valid only if the service has a fixed address
 	ExtraHosts []string   // NAME:ADDRESS
 	Sysctls    map[string]string
-	// Ports lists the container's TCP ports, first the published ones and then the exposed ones.
-	Ports []int
+	// Ports lists the container's TCP ports, first the published ones and then the exposed ones. Its UDP ports follow.
+	Ports     []int
+	IsUDPOnly bool // it has ports, and none of them is for TCP
 
 	Mounts    []Mount
 	Files     []File
