@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
@@ -92,7 +93,7 @@ func (n *node) reservePorts(udp *udpProxy) (reserved []loopback.Port, err error)
 	return nil, err
 }
 
-// routeTimeout is how long the clients' route to a node may take to connect before it counts as cut.
+// routeTimeout is how long the clients' route to a node may be silent before it counts as cut.
 const routeTimeout = 500 * time.Millisecond
 
 // Answers returns nil if clients can reach the node, and it passes its readiness check promptly.
@@ -110,9 +111,15 @@ func (c *Cluster) Answers(ctx context.Context, id history.NodeID) error {
 	defer cancel()
 
 	conn, err := c.dialAsClient(ctx, addr(c.nodes[id].ip.String(), c.agentPort+1))
-	if err == nil {
-		_ = conn.Close()
+	if err != nil {
+		return err
 	}
+	defer conn.Close()
+
+	// The handshake passes a cut of only the answers. The agent's closing of the connection does not.
+	deadline, _ := ctx.Deadline()
+	_ = conn.SetReadDeadline(deadline) // if this fails, so does the read
+	_, err = io.Copy(io.Discard, conn)
 	return err
 }
 

@@ -80,5 +80,16 @@ func TestANodeWithoutACheckAnswersOnlyIfClientsReachIt(t *testing.T) {
 	listener, err := net.Listen("tcp", testPort.String())
 	require.NoError(t, err)
 	defer listener.Close()
+	require.Error(t, c.Answers(t.Context(), "n1"), "a handshake is no answer")
+
+	go func() { // ends with the listener
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			_ = conn.Close()
+		}
+	}()
 	require.Eventually(t, func() bool { return c.Answers(t.Context(), "n1") == nil }, time.Minute, time.Millisecond)
 }
