@@ -46,6 +46,7 @@ var releasedRuns = map[string]map[string]int{
 	"29bf01fb": {"runs/hunted": 1, "runs/scenes": 0, "runs/simulated-lost": 1, "runs/simulated-valid": 0},
 	"079ccbc7": {"runs/explained": 1},
 	"ac84d271": {"runs/scenes": 0, "runs/triggered": 0, "runs/simulated-lost": 1},
+	"1079166e": {"runs/replicas": 0, "runs/program-valid": 0, "runs/program-failed": 1, "runs/explained": 1, "node/lost": 1},
 }
 
 func TestReleasedRunsKeepTheirResults(t *testing.T) {
@@ -99,6 +100,8 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
 		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsBuild},
 		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
+		{"1079166e", ".", "replay runs/explained", "INVALID", needsBuild},
+		{"1079166e", "node", "replay lost", "repeated exactly", needsPython},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)

@@ -2,6 +2,7 @@ package command
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -9,9 +10,15 @@ import (
 )
 
 func TestEveryReleasedFlagIsStillThere(t *testing.T) {
-	released, err := os.ReadFile("../../internal/dev/released/097ec62b/node-flags.txt")
-	require.NoError(t, err)
 	var help strings.Builder
 	require.Zero(t, run(t.Context(), []string{"--help"}, &help, &help))
-	require.Subset(t, strings.Fields(help.String()), strings.Fields(string(released)))
+
+	lists, err := filepath.Glob("../../internal/dev/released/*/node-flags.txt")
+	require.NoError(t, err)
+	require.NotEmpty(t, lists)
+	for _, path := range lists {
+		released, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Subset(t, strings.Fields(help.String()), strings.Fields(string(released)), path)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/node/api"
+	"senkei/node/server"
 )
 
 // TestANodeOpensWhatTheFirstReleaseStored starts a node on a data directory written by commit
@@ -51,4 +52,30 @@ func TestAReleasedClusterWithAJoinedNodeStartsAgain(t *testing.T) {
 		require.NoError(t, err, joined.logs())
 		require.Equal(t, want, string(reply.Value), key)
 	}
+}
+
+// TestAReleasedClusterKeepsItsID starts three nodes on the data directories of commit 1079166e. They were killed after
+// 40 puts to seven keys, and an increment.
+func TestAReleasedClusterKeepsItsID(t *testing.T) {
+	c := newCluster(t, 3)
+	require.NoError(t, os.CopyFS(c.dir, os.DirFS("../../internal/dev/released/1079166e/cluster")))
+	requireReleasedID := func() {
+		for _, n := range c.nodes {
+			disks, err := server.OpenDisks(n.data)
+			require.NoError(t, err)
+			require.Equal(t, "ac09f7db66597102", disks.ClusterID)
+		}
+	}
+	requireReleasedID()
+
+	c.start()
+	c.awaitVoters(c.nodes...)
+	leader, _ := c.awaitLeader(c.nodes...)
+	client := leader.open(writerRetries)
+	for key, want := range map[string]string{"k0": "v35", "k5": "v40", "count": "5"} {
+		reply, err := client.Get(t.Context(), key)
+		require.NoError(t, err, leader.logs())
+		require.Equal(t, want, string(reply.Value), key)
+	}
+	requireReleasedID()
 }
