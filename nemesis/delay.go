@@ -3,17 +3,19 @@ package nemesis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"senkei/harness/cluster"
 )
 
-// Delay is a fault that adds latency to links. Each packet is held back for Delay ± Jitter.
+// Delay is a fault that adds latency to links. Each packet is held back for Delay ± Jitter. If Jitter exceeds
+// Delay, that range begins at zero.
 type Delay struct {
 	Route  `yaml:",inline"`
 	Delay  Duration `yaml:"delay" json:"delay"`
-	Jitter Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"` // at most Delay
+	Jitter Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
 	// Distribution is the distribution of the jitter; empty means uniform.
 	Distribution cluster.Distribution `yaml:"distribution,omitempty" json:"distribution,omitempty"`
 }
@@ -29,7 +31,7 @@ var delayKind = describeRouted[Delay](Kind{
 	Example: "{at: 3s, for: 2s, fault: delay, targets: leader, delay: 50ms, jitter: 10ms}",
 	Parameters: []Parameter{
 		{"delay", "the mean delay of each packet, on top of the usual latency", "1ms to 1m0s"},
-		{"jitter", "by how much the delay varies, up and down; packets keep their order", "0s to delay"},
+		{"jitter", "by how much the delay varies, up and down, but not below zero; packets keep their order", "0s to 1m0s"},
 		distributionParameter(),
 	},
 	Draw: func(d *Draws) Fault {
@@ -72,10 +74,8 @@ func (Delay) Needs() []cluster.Capability {
 }
 
 func (f Delay) traffic() cluster.Traffic {
-	return cluster.Traffic{
-		Delay: time.Duration(f.Delay - f.Jitter), Jitter: time.Duration(2 * f.Jitter),
-		Distribution: normalizeDistribution(f.Distribution),
-	}
+	shortest, longest := time.Duration(max(0, f.Delay-f.Jitter)), time.Duration(f.Delay+f.Jitter)
+	return cluster.Traffic{Delay: shortest, Jitter: longest - shortest, Distribution: normalizeDistribution(f.Distribution)}
 }
 
 // normalizeDistribution maps "uniform" to cluster.Uniform, and returns other values unchanged. A schedule
@@ -87,26 +87,55 @@ func normalizeDistribution(d cluster.Distribution) cluster.Distribution {
 	return d
 }
 
-// Probe measures the links' latency, and compares it with the smallest delay that the fault adds. This works
-// only if the links' normal latency is below that delay. Otherwise a healed link still looks delayed.
+const (
+	// latencyNoise is the latency that a healthy link may show on a busy machine.
+	latencyNoise = 10 * time.Millisecond
+	// probeSpreadMax bounds the time over which a probe spreads its packets.
+	probeSpreadMax = 2 * time.Second
+)
+
+// Probe measures the links' latency, and compares it with the delays that the fault adds. This works only if the
+// links' normal latency is lower. Otherwise a healed link still looks delayed.
 func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	t := f.traffic()
 	least := t.Delay + t.Jitter/100
-	wait := min(t.Delay+t.Jitter, 4*time.Second) + probeWait
-	return probeLinks(ctx, c, f.boundLinks, cluster.LinkTest{Packets: 9, Wait: wait}, func(r cluster.LinkResult) bool {
-		if want == Healed {
-			return r.Heard > 0 && r.Delay < least
-		}
-		return r.Heard > 0 && r.Delay >= least
-	}, want, want.choose("at least ", "less than ")+least.String())
+	test := cluster.LinkTest{Packets: 9, Wait: min(t.Delay+t.Jitter, 4*time.Second) + probeWait}
+
+	if want == Healed {
+		// With much jitter, even a healthy link is slower than the least delay.
+		typical := t.Delay + t.Jitter/2
+		return f.probeLatency(ctx, c, test, Healed, max(least, min(typical, latencyNoise)))
+	}
+
+	saw, err := f.probeLatency(ctx, c, test, InForce, least)
+	mayLookHealthy := f.Jitter > f.Delay || f.Distribution == cluster.Pareto
+	if !mayLookHealthy || !errors.Is(err, ErrProbeMismatch) {
+		return saw, err
+	}
+
+	// A link keeps each random delay for a while (see [cluster.Lateness]), so all packets may have met one that was
+	// close to the minimum. Spread them over several. The threshold is lower, because of Pareto's many short delays.
+	test.Over = min(time.Duration(test.Packets)*t.Jitter, probeSpreadMax)
+	return f.probeLatency(ctx, c, test, InForce, t.Delay+min(t.Jitter/500, delayMin))
+}
+
+// probeLatency takes a link for delayed if its median latency reaches the threshold.
+func (f Delay) probeLatency(
+	ctx context.Context, c cluster.Cluster, test cluster.LinkTest, want Wanted, threshold time.Duration,
+) (string, error) {
+	matches := func(r cluster.LinkResult) bool {
+		isDelayed := r.Delay >= threshold
+		return r.Heard > 0 && isDelayed == bool(want)
+	}
+	return probeLinks(ctx, c, f.boundLinks, test, matches, want, want.choose("at least ", "less than ")+threshold.String())
 }
 
 func (f Delay) Check() error {
 	switch {
 	case f.Delay < Duration(delayMin) || f.Delay > Duration(delayMax):
 		return fmt.Errorf("delay: %s is not between %s and %s", f.Delay, delayMin, delayMax)
-	case f.Jitter < 0 || f.Jitter > f.Delay:
-		return fmt.Errorf("jitter: %s is not between 0s and the delay of %s", f.Jitter, f.Delay)
+	case f.Jitter < 0 || f.Jitter > Duration(delayMax):
+		return fmt.Errorf("jitter: %s is not between 0s and %s", f.Jitter, delayMax)
 	}
 	return cmp.Or(checkOneOf("distribution", f.Distribution, cluster.Distributions), f.Route.Check())
 }
