@@ -83,7 +83,7 @@ func (OwnedMutex) Explain(_, essential []history.Op, _ history.Op) []string {
 			clientName(last), lock, last.In.Value))
 	case len(essential) == 2 && releasesForeignLock(essential[0], last):
 		return asSentences(fmt.Sprintf("%s released %s as %s, which did not hold it: %s had acquired it as %s",
-			clientName(last), lock, last.In.Value, clientName(essential[0]), essential[0].In.Value))
+			clientName(last), lock, last.In.Value, clientName(essential[0]), ownerOf(essential[0])))
 	default:
 		return nil
 	}
@@ -93,7 +93,7 @@ func (OwnedMutex) Explain(_, essential []history.Op, _ history.Op) []string {
 // different owner.
 func releasesForeignLock(first, last history.Op) bool {
 	acquireThenRelease := first.In.F == history.Acquire && last.In.F == history.Release && precedes(first, last)
-	return acquireThenRelease && first.In.Value != last.In.Value
+	return acquireThenRelease && ownerOf(first) != ownerOf(last)
 }
 
 // Explain says that too many permits were taken, or that too many were given back.

@@ -120,5 +120,19 @@ func Named(name string) (Spec, bool) {
 
 // Knows reports whether the model supports every operation of h.
 func (s Spec) Knows(h history.History) bool {
-	return !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return s.Admit(op.In) != nil })
+	return !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return !s.supports(op) })
+}
+
+// supports is like Admit, but allows for the owner of a mutex who is named only in the completions that succeeded.
+func (s Spec) supports(op history.Op) bool {
+	if s.Admit(op.In) == nil {
+		return true
+	}
+
+	isLocking := op.In.F == history.Acquire || op.In.F == history.Release
+	if s.ID != OwnedMutex.ID || !isLocking {
+		return false
+	}
+	returnsOwner := op.Out.Value != history.Absent && op.Out.Value != "true"
+	return op.Outcome != history.OK || returnsOwner
 }

@@ -175,7 +175,9 @@ func admit(m specs.Spec, op *history.Op) error {
 		return usagef("operation %d, %s: a read of a %s returns %s; record it like that, or choose another --model",
 			op.ID, op, m.ID, want.description)
 	}
-	if err := m.Admit(op.In); err != nil {
+
+	// The completion may supply what the request lacks, which only Knows can see.
+	if err := m.Admit(op.In); err != nil && !m.Knows(history.History{Ops: []history.Op{*op}}) {
 		return unsupportedOpError{fmt.Errorf("operation %d, %s, does not fit the model %s: %w", op.ID, op, m.ID, err)}
 	}
 	return nil
