@@ -55,7 +55,7 @@ func (d Dir) Timeline() string { return d.files().Timeline() }
 func (d Dir) ReadTest() (Test, error) {
 	t, err := rundir.ReadJSON[Test](d.files().Test())
 	if err != nil {
-		return Test{}, fmt.Errorf("%s is not a run directory: %w", d, err)
+		return Test{}, rundir.DamagedError{Err: fmt.Errorf("%s is not a run directory: %w", d, err)}
 	}
 	return t, nil
 }

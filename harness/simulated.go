@@ -40,6 +40,8 @@ func (r SimulatedRun) Write(dir Dir) error {
 			return err
 		}
 	}
+
+	r.Test.FileSizes = dir.files().Sizes()
 	return dir.WriteTest(r.Test)
 }
 

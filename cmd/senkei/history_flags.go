@@ -14,6 +14,7 @@ import (
 	"senkei/history/instant"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/pipeline"
+	"senkei/internal/harness/rundir"
 	"senkei/internal/run/usage"
 )
 
@@ -69,11 +70,20 @@ func (flags historyFlags) anySet() bool {
 
 // locate resolves a command-line argument to a history file; see harness.Locate. isRun is true if the
 // argument names the directory of a recorded run. The name "-" means standard input.
+//
+// It refuses a run that has lost a part of its history, because the rest may well be valid.
 func locate(name string) (file string, isRun bool, err error) {
 	if name == pipeline.Stdin {
 		return name, false, nil
 	}
-	return harness.Locate(name)
+
+	file, isRun, err = harness.Locate(name)
+	if !isRun {
+		return file, false, err
+	}
+
+	t, _ := harness.Dir(name).ReadTest() // the history can be read without it
+	return file, true, rundir.Dir(name).CheckSizesOf(t.FileSizes, file)
 }
 
 // options validates the flags, and converts them into formats.Options.

@@ -39,6 +39,7 @@ import (
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/pipeline"
+	"senkei/internal/harness/rundir"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
@@ -95,7 +96,6 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	printError := func(remedy string) { fmt.Fprintf(stderr, "senkei: %s\n%s", escapedErrorText(args, err), remedy) }
 	var v cli.ExitStatus
-	var damaged *history.LineError
 	cancelled := ctx.Err() != nil && errors.Is(err, context.Canceled)
 	switch {
 	case err == nil:
@@ -113,7 +113,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):
 		printError("")
 		return cli.ExitUnknown
-	case errors.As(err, &damaged), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, dockerapi.ErrImageUnavailable):
+	case isDamagedInput(err), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, dockerapi.ErrImageUnavailable):
 		printError("")
 		return cli.ExitUsage
 	case errors.Is(err, harness.ErrDiskFull), errors.Is(err, syscall.ENOSPC):
@@ -123,6 +123,10 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		printError("")
 		return cli.ExitFailed
 	}
+}
+
+func isDamagedInput(err error) bool {
+	return errors.As(err, new(*history.LineError)) || errors.As(err, new(rundir.DamagedError))
 }
 
 func isUsageError(err error) bool {

@@ -15,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 
@@ -42,6 +43,13 @@ func Read(dir harness.Dir) (Recorded, error) {
 	if err != nil {
 		return Recorded{}, err
 	}
+
+	// A replay without some of the operations or faults could pass for a fix.
+	files := rundir.Dir(dir)
+	if err := files.CheckSizesOf(t.FileSizes, files.History(), files.Schedule()); err != nil {
+		return Recorded{}, err
+	}
+
 	result, err := dir.ReadResult()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Recorded{}, err

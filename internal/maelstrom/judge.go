@@ -14,6 +14,7 @@ import (
 	"senkei/internal/base/output"
 	"senkei/internal/check/converge"
 	"senkei/internal/check/judge"
+	"senkei/internal/harness/rundir"
 	"senkei/internal/maelstrom/workload"
 )
 
@@ -39,7 +40,7 @@ func Judge(ctx context.Context, dir harness.Dir, o harness.JudgeOptions) (harnes
 		return harness.Result{}, err
 	}
 	if j.workload, err = workload.New(j.test.Workload, j.record.Workload); err != nil {
-		return harness.Result{}, err
+		return harness.Result{}, rundir.DamagedError{Err: err}
 	}
 	// The checks for quorums do not apply, because nodes may serve alone, and values may cross a partition
 	// through a service such as lin-kv.

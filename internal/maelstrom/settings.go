@@ -7,13 +7,16 @@ package maelstrom
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
 	"time"
 
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/harness/rundir"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
 )
@@ -58,7 +61,7 @@ type record struct {
 func (r record) write(dir harness.Dir) error { return harness.WriteJSON(pathOf(dir, recordFile), r) }
 
 func readRecord(dir harness.Dir) (record, error) {
-	r, err := harness.ReadFile(pathOf(dir, recordFile), func(in io.Reader) (r record, err error) {
+	r, err := readRequired(pathOf(dir, recordFile), func(in io.Reader) (r record, err error) {
 		err = json.NewDecoder(in).Decode(&r)
 		return r, err
 	})
@@ -66,4 +69,13 @@ func readRecord(dir harness.Dir) (record, error) {
 		return r, fmt.Errorf("read the settings of the run: %w", err)
 	}
 	return r, nil
+}
+
+// readRequired is [harness.ReadFile] for a file that every run has, so that a run without it is damaged.
+func readRequired[T any](path string, read func(io.Reader) (T, error)) (T, error) {
+	value, err := harness.ReadFile(path, read)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = rundir.DamagedError{Err: err}
+	}
+	return value, err
 }

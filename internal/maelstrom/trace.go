@@ -35,7 +35,7 @@ const (
 // sent. It converts their times to the history's clock.
 func (j judgement) readJournal(wanted func(sent time.Duration, line []byte) bool) ([]network.Entry, error) {
 	origin := j.record.JournalOrigin
-	return harness.ReadFile(pathOf(j.dir, journalFile), func(r io.Reader) (all []network.Entry, err error) {
+	return readRequired(pathOf(j.dir, journalFile), func(r io.Reader) (all []network.Entry, err error) {
 		err = network.ReadJournal(r,
 			func(sent time.Duration, line []byte) bool { return sent >= origin && wanted(sent-origin, line) },
 			func(e network.Entry) {

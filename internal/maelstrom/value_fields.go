@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/maelstrom/network"
 )
@@ -61,7 +60,7 @@ func (j judgement) findValueFields() (func(field) bool, error) {
 			received[at] = true
 		})
 	}
-	anyWon, err := harness.ReadFile(pathOf(j.dir, journalFile), func(r io.Reader) (anyWon bool, err error) {
+	anyWon, err := readRequired(pathOf(j.dir, journalFile), func(r io.Reader) (anyWon bool, err error) {
 		// The journal is in the order of arrival.
 		err = network.ReadJournal(r, func(time.Duration, []byte) bool { return true }, count)
 		for _, balance := range votes {

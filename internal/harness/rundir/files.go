@@ -76,16 +76,28 @@ func (d Dir) ReadObservations() ([]expect.Observation, error) {
 // ReadTrace returns the message trace of a simulated run, or nil if the run has none.
 func (d Dir) ReadTrace() (*report.Trace, error) { return Optional(ReadJSON[*report.Trace](d.Trace())) }
 
-// ReadFile opens the file at path, and parses it by calling "read". Errors include the path.
+// A DamagedError means that a stored file is incomplete, malformed or unreadable. That is a flaw of the input, and no
+// failure of Senkei.
+type DamagedError struct{ Err error }
+
+func (e DamagedError) Error() string { return e.Err.Error() }
+func (e DamagedError) Unwrap() error { return e.Err }
+
+// ReadFile opens the file at path, and parses it by calling "read". Errors include the path. If the file is forbidden
+// or cannot be parsed, the error is a [DamagedError].
 func ReadFile[T any](path string, read func(io.Reader) (T, error)) (value T, err error) {
 	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return value, DamagedError{err}
+	}
 	if err != nil {
 		return value, err
 	}
 	defer f.Close()
+
 	value, err = read(f)
 	if err != nil {
-		err = fmt.Errorf("%s: %w", path, err)
+		err = DamagedError{fmt.Errorf("%s: %w", path, err)}
 	}
 	return value, err
 }

@@ -27,19 +27,59 @@ func (d Dir) Sizes() map[string]int64 {
 	return sizes
 }
 
-// CheckSizes returns an error if a file is missing, or shorter than [Dir.Sizes] once said. A history that has been
-// compressed or unpacked since is accepted.
+// CheckSizes returns a [DamagedError] if a file is missing, or shorter than [Dir.Sizes] once said. A history that has
+// been compressed or unpacked since is accepted.
 func (d Dir) CheckSizes(recorded map[string]int64) error {
 	sizes := d.Sizes()
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
 		isRepacked := sizes[name] == 0 && sizes[name+zstdSuffix]+sizes[strings.TrimSuffix(name, zstdSuffix)] > 0
-		if sizes[name] < recorded[name] && !isRepacked {
-			problem := fmt.Sprintf("has %d of its %d bytes", sizes[name], recorded[name])
-			if _, err := os.Stat(filepath.Join(string(d), name)); os.IsNotExist(err) {
-				problem = "is missing"
+		if isRepacked || recorded[name] == 0 {
+			continue
+		}
+
+		if damage := describeDamage(filepath.Join(string(d), name), sizes[name], recorded[name]); damage != "" {
+			return DamagedError{
+				fmt.Errorf("the files of the run in %s are incomplete: %s %s; copy the whole directory again", d, name, damage),
 			}
-			return fmt.Errorf("the files of the run in %s are incomplete: %s %s; copy the whole directory again", d, name, problem)
 		}
 	}
 	return nil
+}
+
+// describeDamage says how the file at path, which has the given size, falls short of the recorded one. It returns "" if
+// it does not.
+func describeDamage(path string, size, recorded int64) string {
+	switch _, err := os.Stat(path); {
+	case os.IsNotExist(err):
+		return "is missing"
+	case size < recorded:
+		return fmt.Sprintf("has %d of its %d bytes", size, recorded)
+	case filepath.Ext(path) == ".jsonl" && isZeroAt(path, size-1):
+		// An interrupted copy may have reserved the whole size. Readers would take the zeros for a line that was cut off.
+		return "ends in zeros"
+	}
+	return ""
+}
+
+func isZeroAt(path string, offset int64) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false // its reader will report that
+	}
+	defer file.Close()
+
+	var found [1]byte
+	_, err = file.ReadAt(found[:], offset)
+	return err == nil && found[0] == 0
+}
+
+// CheckSizesOf is [Dir.CheckSizes] for a caller that reads only the files at the given paths.
+func (d Dir) CheckSizesOf(recorded map[string]int64, paths ...string) error {
+	needed := map[string]int64{}
+	for _, path := range paths {
+		name := strings.TrimSuffix(filepath.Base(path), zstdSuffix)
+		needed[name] = recorded[name]
+		needed[name+zstdSuffix] = recorded[name+zstdSuffix]
+	}
+	return d.CheckSizes(needed)
 }
