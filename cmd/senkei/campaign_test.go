@@ -121,6 +121,7 @@ func TestCampaignRerunsStoredPlans(t *testing.T) {
 	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
 	require.Zero(t, code, stdout+stderr)
 	require.Positive(t, resultOf(t, "out/result.json").Done[0].Runs)
+	require.Contains(t, stdout, "proves no fix")
 	again, err := os.ReadFile("out/campaign.yaml")
 	require.NoError(t, err)
 	require.NotContains(t, string(again), "corpus:", "the plans themselves travel, not their names")

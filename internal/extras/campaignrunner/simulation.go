@@ -123,7 +123,12 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 			return run.Err
 		}
 		o := run.Outcome
-		t.Add(sweep.NewSeedResult(run.Seed, o))
+		result := sweep.NewSeedResult(run.Seed, o)
+		if sweep.MissesFailure(current, o) {
+			result.Notes = append(result.Notes, "A plan of the corpus no longer runs as it was recorded, so its pass proves no fix.")
+		}
+		t.Add(result)
+
 		if o.Class == "" {
 			return nil
 		}

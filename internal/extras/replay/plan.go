@@ -13,15 +13,24 @@ import (
 )
 
 // OpenPlan is like [Open], for the recording of a failed plan. The caller has read the plan, and has chosen the nodes
-// that run it. Only [Session.Trial] applies to such a session.
-func OpenPlan(r *recording.Recording, failed simulation.Failure, w workloads.Workload, o simulation.Options) *Session {
+// that run it. Only [Session.Trial] applies to such a session. o needs only its Version and Aside.
+func OpenPlan(
+	r *recording.Recording, failed simulation.Failure, w workloads.Workload, nodes simulation.Options, o Options,
+) *Session {
 	spec := experiment.Spec{Test: harness.Test{Runtime: harness.Simulated, Seed: failed.Plan.Seed}}
 	spec.Faults = nemesis.Schedule(failed.Plan.Faults)
-	return &Session{
-		Recording: r,
-		Recorded:  &experiment.Run{Spec: spec, Dir: r.Dir, Digest: failed.Hash},
-		Loop:      &experiment.Loop{Runner: planRunner{failed.Plan, w, o}},
+
+	s := &Session{
+		Recording:   r,
+		Recorded:    &experiment.Run{Spec: spec, Dir: r.Dir, Digest: failed.Hash},
+		Loop:        &experiment.Loop{Runner: planRunner{failed.Plan, w, nodes}},
+		options:     o,
+		hasUserNode: failed.Node != "",
 	}
+	if !s.hasUserNode && failed.Bug == r.Test.Bug {
+		s.bug = failed.Bug
+	}
+	return s
 }
 
 // planRunner is an [experiment.Runner] for one plan. The plan holds all of the input, so it takes only the seed from a

@@ -56,6 +56,9 @@ type Session struct {
 	system    systems.System
 	live      *runsetup.LiveRunner // of real nodes
 	violation reproduce.Violation  // of a run on real nodes
+
+	bug         string // see [proof.Trial.Bug]
+	hasUserNode bool   // the recording is a plan, and runs on a user's node
 }
 
 // Open builds the store of a recording that is no plan. The caller must close the session.
@@ -65,7 +68,7 @@ func Open(ctx context.Context, r *recording.Recording, o Options) (*Session, err
 	if o.Aside == nil {
 		o.Aside = o.Progress
 	}
-	s := &Session{Recording: r, options: o}
+	s := &Session{Recording: r, options: o, bug: r.RemainingBug()}
 
 	open := s.openSimulated
 	if r.Kind == recording.Live {

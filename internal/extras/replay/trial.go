@@ -55,7 +55,7 @@ func (s *Session) Trial(ctx context.Context, o TrialOptions) (*proof.Trial, erro
 	}
 
 	s.SetBudget(o.Budget)
-	t := &proof.Trial{Loop: s.Loop, Target: s.Recording.Target()}
+	t := &proof.Trial{Loop: s.Loop, Target: s.Recording.Target(), Bug: s.bug}
 
 	switch r := s.Recording; {
 	case r.Kind == recording.Planned:
@@ -95,8 +95,32 @@ func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
 	if err := s.useCountsOfRun(t); err != nil {
 		return err
 	}
+	if s.hasUserNode {
+		s.tieBaselineToVersion(t)
+	}
+
 	_, err := t.RepeatRecorded(ctx, s.Recorded) // the runs of a plan have no files to discard
 	return err
+}
+
+// tieBaselineToVersion makes t ignore a baseline that another version of Senkei measured. A plan depends on exact
+// timing, so another simulator may miss the bug on every seed. This cannot apply to the reference store, whose fix is
+// itself a new version.
+func (s *Session) tieBaselineToVersion(t *proof.Trial) {
+	measuredBy := cmp.Or(t.Before.Build, s.Recording.Test.Version) // earlier releases left Build empty
+	if t.Before.Found > 0 && measuredBy != s.options.Version {
+		s.options.Aside("Another version of Senkei measured the stored rate. The plan may run differently now, so that rate does not count.")
+		t.Before = harness.Replays{}
+	}
+
+	save := t.SaveBaseline
+	t.SaveBaseline = func(spec experiment.Spec, baseline harness.Replays) error {
+		if baseline.Total() == 0 {
+			return nil // the other version can still use its baseline
+		}
+		baseline.Build = s.options.Version
+		return save(spec, baseline)
+	}
 }
 
 // useCountsOfRun gives t the baseline in the run's replays.json.

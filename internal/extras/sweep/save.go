@@ -118,3 +118,9 @@ func holdsFailure(dir harness.Dir, f simulation.Failure) bool {
 	}
 	return saved.Hash == f.Hash && saved.Node == f.Node && saved.Class == f.Class
 }
+
+// MissesFailure reports whether a saved failure's plan has now passed, by another course than the recorded one. That
+// proves no fix, because any change to the node or the simulator can make a plan miss its bug.
+func MissesFailure(saved simulation.Failure, now simulation.Outcome) bool {
+	return saved.Class != "" && now.Class == "" && saved.Hash != simulation.FormatHash(now.Hash)
+}

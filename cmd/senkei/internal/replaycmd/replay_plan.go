@@ -74,6 +74,7 @@ func (f *replayFlags) loadFailure(run *recording.Recording) (simulation.Failure,
 	if err != nil {
 		return failure, w, err
 	}
+	f.planBug = failure.Bug
 	if f.Bug != "" {
 		failure.Bug = f.Bug
 	}
@@ -113,7 +114,14 @@ func readPlan(run *recording.Recording) (simulation.Failure, error) {
 func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w workloads.Workload) error {
 	f.UserNode.ForwardStderr(cmd.ErrOrStderr())
 	r := sweep.RunTraced(given.Plan, w, f.Options())
-	printReplayComparison(f.out, given, r.Outcome)
+	hasSameRules := f.Blind == given.Blind && f.RuleClasses == given.Rules
+	hasMissed := sweep.MissesFailure(given, r.Outcome)
+	if hasMissed && hasSameRules {
+		printMissedFailure(f.out, given, r.Outcome)
+	} else {
+		printReplayComparison(f.out, given, r.Outcome)
+	}
+
 	dir, err := harness.NewDir(f.Store, "sim-"+given.Plan.Workload, time.Now())
 	if err != nil {
 		return err
@@ -134,12 +142,20 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	if err := harness.WriteJSON(filepath.Join(string(dir), name), failure); err != nil {
 		return err
 	}
+
+	hasSameBug := given.Bug != "" && given.Bug == f.planBug && given.Node == ""
+	hasMissedBug := hasMissed && hasSameRules && hasSameBug
+	if hasMissedBug {
+		if err := recordMissedBug(dir, given.Bug); err != nil {
+			return err
+		}
+	}
+
 	result, err := cli.CheckAfterRun(cmd, dir, f.Limits)
 	if err != nil {
 		return err
 	}
-	passedOtherwise := r.Outcome.Class == "" && given.Hash != simulation.FormatHash(r.Outcome.Hash)
-	if given.Class != "" && passedOtherwise && f.planRun != "" {
+	if hasMissed && !hasMissedBug {
 		result.Notes = append(result.Notes, provesNothing(cmd, f.planRun))
 	}
 	return cli.PrintResult(cmd, result, f.json)
@@ -154,7 +170,10 @@ func (f *replayFlags) withPlanSession(
 			return usage.Errorf("--seeds needs the directory of a failed run; `%s` records one if the plan fails",
 				cmdline.Senkei("replay", run.Name()))
 		}
-		return use(cmd, replay.OpenPlan(run, given, w, f.Options()))
+
+		options := replay.Options{Aside: func(line string) { terminal.PrintLine(cmd.ErrOrStderr(), "%s", line) }}
+		options.Version = cli.Version
+		return use(cmd, replay.OpenPlan(run, given, w, f.Options(), options))
 	})
 }
 
@@ -165,6 +184,13 @@ func (f *replayFlags) newFailure(given simulation.Failure, p simulation.Plan, o 
 	failure.Rules = f.RuleClasses
 	failure.Node = given.Node
 	return failure
+}
+
+// printMissedFailure says that a plan ran differently, and without its recorded failure.
+func printMissedFailure(out io.Writer, given simulation.Failure, o simulation.Outcome) {
+	terminal.PrintLine(out, "The plan no longer runs as it was recorded (hash %s, recorded was %s), because the node or Senkei "+
+		"has changed. It did not show its failure, %s, but that proves no fix.",
+		simulation.FormatHash(o.Hash), given.Hash, verdict.RuleOf(given.Class))
 }
 
 // printReplayComparison prints whether the replay matches the recorded outcome.
@@ -180,7 +206,7 @@ func printReplayComparison(out io.Writer, given simulation.Failure, o simulation
 		fmt.Fprintf(out, "The run repeated exactly: %s, hash %s\n", found, now)
 	case then == found:
 		fmt.Fprintf(out, "The result is the same: %s. But the plan ran differently (hash %s, recorded was %s): "+
-			"the node has changed since.\n", found, now, given.Hash)
+			"the node or Senkei has changed since.\n", found, now, given.Hash)
 	case given.Hash == now:
 		fmt.Fprintf(out, "The run repeated exactly (hash %s), but was checked against other rules. Recorded: %s. Now: %s\n",
 			now, then, found)
@@ -202,6 +228,9 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 	small, fails := simulation.Shrink(ctx, given.Plan, w, options)
 	stop()
 	out := cmd.OutOrStdout()
+	if !fails && given.Class != "" {
+		return usage.Errorf("this plan no longer runs as it was recorded, so there is nothing to shrink; that proves no fix")
+	}
 	if !fails {
 		return usage.Wrap(errors.New("this plan does not fail, so there is nothing to shrink"))
 	}

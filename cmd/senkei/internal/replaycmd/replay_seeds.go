@@ -119,6 +119,11 @@ func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.
 		result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
 			"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
 	}
+	if recordedBy := run.Test.Version; conclusion.Status == checker.Valid && recordedBy != "" && recordedBy != cli.Version {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("Senkei %s recorded this run, and its scenario may run differently now. "+
+			"These passes prove a fix only if the store without the fix still fails with this version.", recordedBy))
+	}
+
 	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
 		return err
 	}
@@ -201,6 +206,8 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	case conclusion.Status == checker.Unknown && r.LacksAttack():
 		v.Add(verdict.RankEssential, "If a step waits for something that has changed, adapt the schedule, and run the seeds with it again.")
 	case isInTheWay:
+	case r.Bug != "":
+		v.AddCode(verdict.RankLink, "See the bug", cmdline.Senkei("replay", r.Bug).String())
 	case r.IsMeasurement:
 		v.Add(verdict.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
 		v.AddCode(verdict.RankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
@@ -282,12 +289,6 @@ func seedsCommand(cmd *cobra.Command, run string) cmdline.Command {
 func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
 	return cmdline.Senkei("replay", run).Args(cli.GivenFlags(cmd, "--system", "--set", "--binary", "--upgrade", "--pack", "--node",
 		"--known", "--compose", "--compose-nodes", "--compose-port", "--compose-data", "--compose-allow")...)
-}
-
-// provesNothing returns the warning on a replay of a failure that passed by another course.
-func provesNothing(cmd *cobra.Command, run string) string {
-	return fmt.Sprintf("One pass that ran differently proves nothing: any change can make a seed miss the bug. "+
-		"To test a fix, run `%s`.", seedsCommand(cmd, run))
 }
 
 func (f *replayFlags) saveOutput() harness.Output {

@@ -29,10 +29,21 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 
 	isExact := f.printCourse(s, again.Digest)
 	hasStoppedFailing := !recorded.Result.Signature.IsZero() && again.Result.Signature.IsZero()
-	if hasStoppedFailing && !isExact {
-		again.Result.Notes = append(again.Result.Notes, provesNothing(cmd, string(recorded.Dir)))
+
+	result := runcommand.Checked{Result: again.Result}
+	switch bug := s.Recording.RemainingBug(); {
+	case isExact || !hasStoppedFailing:
+	case bug == "":
+		result.Notes = append(result.Notes, provesNothing(cmd, string(recorded.Dir)))
+	default:
+		if err := recordMissedBug(again.Dir, bug); err != nil {
+			return err
+		}
+		if result, err = cli.CheckAfterRun(cmd, again.Dir, f.Limits); err != nil {
+			return err
+		}
 	}
-	return cli.PrintResult(cmd, runcommand.Checked{Result: again.Result}, f.json)
+	return cli.PrintResult(cmd, result, f.json)
 }
 
 // printCourse says whether a replay with the given digest was the same as the recorded run.

@@ -26,6 +26,7 @@ type Result struct {
 	Before        harness.Replays `json:"before"`
 	Now           harness.Replays `json:"now"`
 	Warnings      []string        `json:"warnings,omitempty"`
+	Bug           string          `json:"-"` // see [Trial.Bug]
 
 	failure        string
 	isFailingBuild bool
@@ -122,6 +123,8 @@ func (r *Result) doubt() string {
 			r.missingStep())
 	case r.isFailingBuild:
 		return "This is the build that failed."
+	case r.Bug != "":
+		return fmt.Sprintf("The bug %s is still built in, so the scenario has only missed it.", r.Bug)
 	case r.IsMeasurement:
 		return "The rate of the failing build is not known."
 	case r.Now.Tries < r.PassesNeeded():

@@ -51,6 +51,8 @@ type Trial struct {
 	IsFailingBuild bool
 	// Build identifies the build, or is empty. The build of the baseline is a failing one too.
 	Build string
+	// Bug names the built-in bug of the recorded run, if this build has it too. No fix is then confirmed.
+	Bug string
 
 	// Repeat is the try of the recorded seed, if one was made. That seed was picked because it fails, so it is not
 	// counted. But its failure rules out a fix.
@@ -93,7 +95,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
-		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults,
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug,
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.

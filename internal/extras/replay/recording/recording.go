@@ -85,6 +85,17 @@ func (r *Recording) Target() experiment.Target {
 // ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
 func (r *Recording) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
 
+// RemainingBug returns the run's built-in bug, unless the user has chosen another store or other settings. A replay
+// builds that bug in again, so its passes cannot be due to a fix.
+func (r *Recording) RemainingBug() string {
+	changesStore := r.given.System != "" || len(r.given.Binaries) > 0
+	changesSettings := r.given.Disk != "" || len(r.given.Set) > 0
+	if changesStore || changesSettings {
+		return ""
+	}
+	return r.Test.Bug
+}
+
 // Open opens the run that "what" names: a directory, a file in it, a scenario, a plan, a seed or a known bug. Its
 // errors are usage errors.
 //
