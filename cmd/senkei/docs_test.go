@@ -211,3 +211,21 @@ func TestDocsLinksResolve(t *testing.T) {
 		}
 	}
 }
+
+// upgradeSteps holds the number of rows under each "Upgrade from release N", but for the newest release. Users of an
+// old release still need them, so lower a number only if its difference has been undone.
+var upgradeSteps = map[int]int{1: 26, 3: 5, 4: 10, 5: 43, 6: 32}
+
+func TestUpgradeStepsStayUnderTheirReleases(t *testing.T) {
+	releases := releaseRow.FindAllString(readDocs(t)["docs/compatibility.md"], -1)
+	require.Contains(t, upgradeSteps, len(releases)-1, "count the steps that lead to the newest release")
+
+	for release, want := range upgradeSteps {
+		page, _ := help.ReadPage("compatibility#upgrade-from-release-" + strconv.Itoa(release))
+		section := string(page)
+		require.True(t, strings.HasPrefix(section, "## Upgrade"), "release %d has lost its section", release)
+
+		headers := strings.Count(section, "\n|---")
+		require.Equal(t, want, strings.Count(section, "\n| ")-headers, "the steps from release %d", release)
+	}
+}
