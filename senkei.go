@@ -36,5 +36,6 @@ var Dockerfile string
 //go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/virtual
 //go:embed internal/dev/testlevel internal/dev/testport
 //go:embed docs/*.md docs/*/*.md docs/*.yaml docs/exercises/*.yaml docs/course/histories/*.jsonl
-//go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml examples/systems/*/README.md
+//go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml
+//go:embed docs/course/ja/*.md examples/*/README.md examples/systems/*/README.md internal/dev/*/README.md
 var Source embed.FS

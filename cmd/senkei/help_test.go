@@ -2,12 +2,14 @@ package main
 
 import (
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	module "senkei"
@@ -89,6 +91,23 @@ func TestHelpPrintsEveryListedPage(t *testing.T) {
 	for _, link := range []string{"failover.yaml", "../examples/schedules/failover.yaml", "docs/guide/hunt.md", "faults.md#x", "course", "catalogue"} {
 		_, stdout, stderr := senkei("help", link)
 		require.NotEmpty(t, stdout, stderr)
+	}
+}
+
+func TestHelpOpensEveryLinkedPage(t *testing.T) {
+	for from, text := range readDocs(t) {
+		for _, found := range pageLink.FindAllStringSubmatch(pageFence.ReplaceAllString(text, ""), -1) {
+			link, _, _ := strings.Cut(found[1], "#")
+			if strings.Contains(link, "://") || path.Ext(link) != ".md" {
+				continue
+			}
+
+			_, err := fs.Stat(module.Source, path.Join(path.Dir(from), link))
+			assert.NoError(t, err, "%s links to it; add it to the patterns in senkei.go", from)
+
+			_, opens := help.ReadPage(link)
+			assert.True(t, opens, "%s links to %s", from, link)
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -44,6 +45,9 @@ func ReadPage(topic string) (text []byte, ok bool) {
 		dirs = append(dirs, part.Dir)
 	}
 	dirs = append(dirs, manualDir+"/course", "node/bugs", scheduleDir, examplesDir, ".")
+	if path.Ext(topic) == ".md" {
+		dirs = append(dirs, pageDirs()...) // a link is relative to its page, which may be any
+	}
 
 	for _, dir := range dirs {
 		for _, name := range []string{topic + ".md", topic, topic + "/README.md"} {
@@ -54,6 +58,17 @@ func ReadPage(topic string) (text []byte, ok bool) {
 	}
 	return nil, false
 }
+
+// pageDirs returns every embedded folder that has a README.
+var pageDirs = sync.OnceValue(func() (dirs []string) {
+	_ = fs.WalkDir(module.Source, ".", func(file string, _ fs.DirEntry, _ error) error { // embedded files cannot fail
+		if path.Base(file) == "README.md" {
+			dirs = append(dirs, path.Dir(file))
+		}
+		return nil
+	})
+	return dirs
+})
 
 // pageSection returns the section of a Markdown page that has the given anchor, with its subsections. If there is none,
 // it returns the whole page, and says so below it.
