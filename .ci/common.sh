@@ -27,3 +27,16 @@ simulate() {
 		bin/senkei sim --seeds "1-$2" --profile "$profile"
 	done
 }
+
+# install_missing installs those of the given Debian packages that this machine lacks.
+install_missing() {
+	local package missing=()
+	for package; do
+		[ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+	done
+
+	if ((${#missing[@]} > 0)); then
+		apt-get update -q >/dev/null
+		DEBIAN_FRONTEND=noninteractive apt-get install -y -q "${missing[@]}" >/dev/null
+	fi
+}
