@@ -124,7 +124,7 @@ type Test struct {
 	// Files holds the contents of the files that the Replay command needs, such as the schedule. The keys are the
 	// files' paths.
 	Files map[string]string `json:"files,omitempty"`
-	// Unquoted lists the further files that the command needs, which are binary or too long for Files.
+	// Unquoted lists the further files that the command needs, which are private, binary or too long for Files.
 	Unquoted []string `json:"unquoted_files,omitempty"`
 	// Commit is the Git commit of the checkout that holds the store's description, if there is one.
 	Commit string `json:"commit,omitempty"`

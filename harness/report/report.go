@@ -35,7 +35,7 @@ type Report struct {
 	Replayed string            // how often that replay reproduced the violation, as a sentence
 	Files    map[string]string // contents of the files that Replay needs, by path
 	Binaries []string          // paths of the store's executables that Replay names
-	Attached []string          // paths of files that Replay needs and that are too long to quote
+	Attached []string          // paths of files that Replay needs and that are private or too long to quote
 	Programs []string          // programs of the store that must be in PATH
 	Version  string            // Senkei's version
 	Store    string            // the version of the system

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"senkei/internal/base/checkout"
 )
 
 // This file finds the programs and files that a description depends on, so that a run can record what is
@@ -19,8 +21,8 @@ var folderFileArg = regexp.MustCompile(`^\{\{\s*\.Folder\s*\}\}/([^{}]+)$`)
 // Needs lists the programs and files that another machine must have in order to use the description. The
 // programs must be in PATH. The files are given as paths relative to the description's folder.
 //
-// The processes flag says that the nodes run as local processes rather than in containers. In that case the
-// nodes' binaries are listed too.
+// The processes flag says that the nodes start from this machine's binaries rather than from images. In that case
+// those binaries are listed too.
 func (d *Description) Needs(processes bool) (programs, files []string) {
 	program := func(name string) {
 		if !strings.Contains(name, "/") {
@@ -79,8 +81,13 @@ func (d *Description) protoFiles() []string {
 // Beside returns the contents of a file that the store's YAML file depends on, so that a copy can be saved with
 // a run's results. name is one of the relative paths that [Description.Needs] returns.
 //
-// It returns an error if the file holds a private key or a secret, since those must not be saved.
+// It returns an error if other users may not read the file, or if it holds a private key or a secret, since those must
+// not be saved.
 func (d *Description) Beside(name string) ([]byte, error) {
+	if checkout.IsPrivate(d.path(name), ".") {
+		return nil, fmt.Errorf("other users may not read %s", name)
+	}
+
 	text, err := os.ReadFile(d.path(name))
 	if bytes.Contains(text, []byte("PRIVATE KEY-----")) || d.redact(string(text)) != string(text) {
 		return nil, fmt.Errorf("%s holds a secret", name)

@@ -86,6 +86,11 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 		require.Equal(t, row.want, got, "%s: %v", row.tls, err)
 	}
 
+	// A key is refused even if all users may read it.
+	t.Chdir(folder)
+	require.NoError(t, os.Chmod("key.pem", 0o644))
+	require.NoError(t, os.Chmod("cert.pem", 0o644))
+
 	d, err := Read([]byte(tinyDescription), "tiny.yaml", folder)
 	require.NoError(t, err)
 	_, err = d.Beside("key.pem")

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"runtime"
+	"strings"
 	"time"
 
 	"senkei/harness/reproduce"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/replay/recording"
 	"senkei/internal/extras/shrink"
@@ -72,13 +75,18 @@ func (s *Session) overhead() time.Duration {
 }
 
 // Bundle adds executables and scripts to a shrunk run on real nodes, so that it can be reproduced on another machine.
-func (s *Session) Bundle(shrunk shrink.Result) error {
+// It returns the paths of the user's private files, which it leaves out. A replay looks for those where the run found them.
+func (s *Session) Bundle(shrunk shrink.Result) (private []string, _ error) {
 	self, err := os.Executable()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	sys, built := s.live.System, s.live.Binaries
-	parts := reproduce.Parts{Binaries: []string{self}, Programs: sys.Executables.Programs, Upgrades: sys.Executables.Upgrades}
+
+	sys, built, setup := s.live.System, s.live.Binaries, s.Recording.Setup
+	programs, privatePrograms := splitPrivate(sys.Executables.Programs, setup.Binaries)
+	upgrades, privateUpgrades := splitPrivate(sys.Executables.Upgrades, setup.Upgrades)
+	private = append(privatePrograms, privateUpgrades...)
+	parts := reproduce.Parts{Binaries: []string{self}, Programs: programs, Upgrades: upgrades}
 
 	// The other machine may need the agent for Docker.
 	linux := binaries.Platform{OS: "linux", Arch: runtime.GOARCH}
@@ -86,11 +94,29 @@ func (s *Session) Bundle(shrunk shrink.Result) error {
 		parts.Binaries = append(parts.Binaries, agent)
 	}
 
-	if sys.IsReference() {
+	switch {
+	case sys.IsReference():
 		parts.Binaries = append(parts.Binaries, built.Node)
 		parts.Nodes = len(shrunk.Best.Spec.Test.Nodes)
-	} else if name := s.Recording.Setup.System; systems.IsDescriptionFile(name) {
-		parts.System = name
+	case !systems.IsDescriptionFile(setup.System):
+	case checkout.IsPrivate(setup.System, "."):
+		private = append(private, setup.System)
+	default:
+		parts.System = setup.System
 	}
-	return reproduce.Bundle(shrunk.Best.Dir, parts)
+	return private, reproduce.Bundle(shrunk.Best.Dir, parts)
+}
+
+// splitPrivate separates the private programs from the others. Only those count that the user gave, as NAME=PATH. Senkei
+// has built the rest, whose modes merely reflect the umask.
+func splitPrivate(programs map[string]string, given []string) (others map[string]string, private []string) {
+	others = maps.Clone(programs)
+	for _, pair := range given {
+		name, _, _ := strings.Cut(pair, "=")
+		if path, ok := others[name]; ok && checkout.IsPrivate(path, ".") {
+			private = append(private, path)
+			delete(others, name)
+		}
+	}
+	return others, private
 }

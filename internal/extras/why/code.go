@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diagnosis"
@@ -68,10 +69,15 @@ func (c *code) siteKey(e trace.Event) string { return fmt.Sprint(e.Process, c.st
 // stateOf returns what the goroutine of a Stop waits for, or that of a Resume has waited for, such as "chan send".
 func (c *code) stateOf(e trace.Event) string { return c.goroutines[e.Stack].State }
 
-// sourceOf returns the text of a frame's line, or "" if that cannot be read.
+// sourceOf returns the text of a frame's line, or "" if its file is private or cannot be read.
 func (c *code) sourceOf(f gostack.Frame) string {
 	if folder := c.folders[path.Dir(f.File)]; folder != "" && c.lines[f.File] == nil {
-		text, _ := os.ReadFile(filepath.Join(folder, path.Base(f.File))) // without it, a frame only says less
+		file := filepath.Join(folder, path.Base(f.File))
+		if checkout.IsPrivate(file, folder) {
+			return ""
+		}
+
+		text, _ := os.ReadFile(file) // without it, a frame only says less
 		c.lines[f.File] = strings.Split(string(text), "\n")
 	}
 

@@ -4,10 +4,14 @@ package runsetup
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
 )
 
 func TestScheduleFromAPipeIsNotSavedAsEmpty(t *testing.T) {
@@ -16,5 +20,39 @@ func TestScheduleFromAPipeIsNotSavedAsEmpty(t *testing.T) {
 	defer r.Close()
 	require.NoError(t, w.Close())
 	o := Options{ScheduleFile: fmt.Sprint("/dev/fd/", r.Fd())}
-	require.Empty(t, o.inputFiles())
+	quoted, unquoted := o.inputFiles()
+	require.Empty(t, quoted)
+	require.Empty(t, unquoted)
+}
+
+const scriptStore = `
+system: kv
+promise: {consistency: linearizable}
+ports: {client: 0}
+processes:
+  server: {binary: ./server, args: ['{{.Folder}}/key']}
+ready: [{tcp: client}]
+program: {run: [./client, token], objects: {register: [read, write]}}
+`
+
+func TestARunQuotesScriptsButNoPrivateFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	public, private := []string{"kv.yaml", "./server", "./client"}, []string{"schedule.yaml", "key", "token"}
+	for _, name := range slices.Concat(public, private) {
+		require.NoError(t, os.WriteFile(name, []byte(scriptStore), 0o600))
+	}
+	for _, name := range public {
+		require.NoError(t, os.Chmod(name, 0o755))
+	}
+
+	for _, runtime := range []string{"local", "docker"} {
+		o := Options{Test: harness.Test{System: "kv.yaml", Runtime: runtime}, ScheduleFile: "schedule.yaml"}
+		sys, err := o.ResolveSystem(t.Context())
+		require.NoError(t, err)
+
+		recorded := o.Test
+		o.RecordInputs(&recorded, sys)
+		require.ElementsMatch(t, public, slices.Collect(maps.Keys(recorded.Files)), runtime)
+		require.ElementsMatch(t, private, recorded.Unquoted, runtime)
+	}
 }
