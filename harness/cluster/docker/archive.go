@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"io"
+	"maps"
 	"path"
 	"runtime"
 	"slices"
@@ -52,6 +53,7 @@ func loadImage(ctx context.Context, cli *client.Client, r recipe, files archiveD
 	config := imageConfig{Created: created, Architecture: architecture(r.files[r.entry]), OS: "linux"}
 	config.Config.Entrypoint, config.Config.Env = []string{r.entry}, r.env
 	config.Config.Labels = map[string]string{dockerapi.ImageLabel: ref}
+	maps.Copy(config.Config.Labels, r.labels)
 	config.RootFS.Type = "layers"
 	config.RootFS.DiffIDs = []string{"sha256:" + hex.EncodeToString(files.hash)}
 	configText, err := json.Marshal(config)

@@ -88,6 +88,9 @@ func (r *recipe) addContext(folder string, ignored *patternmatcher.PatternMatche
 			r.dirs[name] = path
 		case d.Type().IsRegular():
 			r.files[name] = path
+			if checkout.IsPrivate(path, folder) {
+				r.private = append(r.private, name)
+			}
 		case d.Type() == fs.ModeSymlink:
 			r.links[name], err = os.Readlink(path)
 		}

@@ -370,9 +370,9 @@ func TestNodesStartFromAFolderAndFromAnImageWithTheirFiles(t *testing.T) {
 	echo, folder := clustertest.System(t), t.TempDir()
 	binary, err := os.ReadFile(echo.Launch(cluster.Endpoint{}).Processes[0].Binary)
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(filepath.Join(folder, "node"), binary, 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "node"), binary, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "Dockerfile"),
-		[]byte("FROM scratch\nCOPY node /node\nENTRYPOINT [\"/node\"]\n"), 0o600))
+		[]byte("FROM scratch\nCOPY node /node\nENTRYPOINT [\"/node\"]\n"), 0o644))
 	from := cluster.Process{Build: folder}
 	var clusters []*Cluster // the first stays up, or another run's build could remove its image as an old one
 	for range 2 {

@@ -24,6 +24,9 @@ var (
 	plainWord  = regexp.MustCompile(`[\pL\pN_./+@-]+`)
 	quotedPath = regexp.MustCompile(`"/[^"\n]+"|'/[^'\n]+'`)
 
+	// shellMessage matches a command that only prints a text, which therefore names no program.
+	shellMessage = regexp.MustCompile("(?m)(^|[\\s;&|])(echo|printf) [^\n;&|(`>]*(;|&&|>&2|$)")
+
 	shellShebang = regexp.MustCompile(`^#!.*\b(ba|da|k|z)?sh\b`)
 	// venvHome matches the line of a pyvenv.cfg that names the folder of the underlying Python.
 	venvHome = regexp.MustCompile(`(?m)^home *= *(.+)$`)
@@ -47,6 +50,10 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 	}
 
 	for _, path := range namedPaths(p) {
+		if isScratchFolder(path, p.Folder) {
+			continue
+		}
+
 		// An argument alone does not open a file that is closed to the nodes' user, unless it belongs to the description.
 		if filepath.Dir(path) == p.Folder || showsFolder && checkout.IsWithin(filepath.Clean(path), p.Folder) {
 			v.addPart(path)
@@ -94,6 +101,18 @@ func namedPaths(p cluster.Process) []string {
 	return slices.DeleteFunc(paths, func(path string) bool { return !filepath.IsAbs(path) })
 }
 
+// isScratchFolder reports whether path is a temporary folder, such as /tmp/store-n1. A node expects to write there, so it
+// must not see the one that a local run has left. But a whole project may lie in /tmp, around the description's folder.
+func isScratchFolder(path, descriptionFolder string) bool {
+	for _, temp := range tempFolders {
+		if rest, ok := strings.CutPrefix(filepath.Clean(path), temp+"/"); ok {
+			top, _, _ := strings.Cut(rest, "/")
+			return !isRegular(path) && !checkout.IsWithin(descriptionFolder, filepath.Join(temp, top))
+		}
+	}
+	return false
+}
+
 func shellWords(text string) []string {
 	words := plainWord.FindAllString(text, -1)
 	for _, quoted := range quotedPath.FindAllString(text, -1) {
@@ -113,7 +132,7 @@ func (v *hostView) addCommands(ctx context.Context, p cluster.Process, text stri
 		}
 	}
 
-	for _, word := range shellWords(text) {
+	for _, word := range shellWords(shellMessage.ReplaceAllString(text, " ")) {
 		candidates := []string{word}
 		if !strings.Contains(word, "/") {
 			for _, folder := range filepath.SplitList(searchPath) {
@@ -202,6 +221,11 @@ func (v *hostView) addInstallation(programs string) {
 
 	case "bin", "sbin":
 		parts := []string{"lib", "lib64", "libs", "libexec", "pyvenv.cfg"}
+
+		// A JDK needs its settings, which Java 8 has in jre. Another program's conf may hold credentials.
+		if isProgram(filepath.Join(programs, "java")) {
+			parts = append(parts, "conf", "jre")
+		}
 
 		// Folders such as ~/.local and ~/.cargo also hold the user's data and credentials.
 		if v.addVenvBase(prefix) || !strings.HasPrefix(filepath.Base(prefix), ".") {

@@ -34,10 +34,11 @@ import (
 // recipe keeps its tag. For that to work, the same files must always give the same archive.
 
 const (
-	agentImage  = "senkei/agent"
-	packedImage = "senkei/packed" // images that wrap a binary
-	builtImage  = "senkei/built"  // images built from a folder
-	dockerfile  = "Dockerfile"
+	agentImage   = "senkei/agent"
+	packedImage  = "senkei/packed"  // images that wrap a binary
+	builtImage   = "senkei/built"   // images built from a folder
+	privateImage = "senkei/private" // images of either kind that hold a private file
+	dockerfile   = "Dockerfile"
 )
 
 // A recipe describes the contents of an image.
@@ -48,6 +49,9 @@ type recipe struct {
 	env   []string
 	links map[string]string // symbolic links in the image or build context -> their targets
 	uid   int               // owner of the data directory, unless a Dockerfile is built
+
+	private []string          // the keys of files that other users may not read
+	labels  map[string]string // of the run with which the image ends; see [recipe.tieToRun]
 
 	// The following fields apply only to a Dockerfile.
 	dirs       map[string]string // folders in the build context -> paths on this machine
@@ -95,6 +99,14 @@ func unavailableImagef(format string, args ...any) error {
 // ensureImage returns the ID of the recipe's image, and creates the image if necessary. No other run can remove the
 // image until the cluster is removed.
 func (c *Cluster) ensureImage(ctx context.Context, r recipe, progress func(string)) (string, error) {
+	private, err := r.tieToRun(c.labels())
+	if err != nil {
+		return "", fmt.Errorf("image %s: %w", r.name, err)
+	}
+	if private != "" {
+		progress("the image lasts only for this run, because other users may not read " + private)
+	}
+
 	files, err := r.digest()
 	if err != nil {
 		return "", fmt.Errorf("image %s: %w", r.name, err)
@@ -113,7 +125,7 @@ func (c *Cluster) ensureImage(ctx context.Context, r recipe, progress func(strin
 		if err != nil {
 			return "", fmt.Errorf("pin image %s: %w", ref, err)
 		}
-		if made {
+		if made && private == "" {
 			if err := dockerapi.DropOldImages(ctx, c.cli, r.name, ref); err != nil {
 				return "", fmt.Errorf("remove old images %s: %w", r.name, err)
 			}
@@ -175,6 +187,9 @@ func (r recipe) digest() (archiveDigest, error) {
 func (r recipe) tag(files archiveDigest) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%x %q %q", files.hash, r.entry, r.env)
+	if r.labels != nil {
+		fmt.Fprint(h, r.labels)
+	}
 	if r.entry == "" {
 		options, _ := json.Marshal([]any{r.dockerfile, r.target, r.args}) // strings always encode
 		h.Write(options)
@@ -185,7 +200,7 @@ func (r recipe) tag(files archiveDigest) string {
 // buildImage builds the recipe's Dockerfile with the daemon's classic builder, which lacks
 // BuildKit's features.
 func buildImage(ctx context.Context, cli *client.Client, r recipe, ref string) error {
-	options := build.ImageBuildOptions{Dockerfile: r.dockerfile, Target: r.target, BuildArgs: r.args}
+	options := build.ImageBuildOptions{Dockerfile: r.dockerfile, Target: r.target, BuildArgs: r.args, Labels: r.labels}
 	err := dockerapi.BuildImage(ctx, cli, ref, r.writeFiles, options)
 	if err != nil {
 		err = unavailableImagef(

@@ -46,13 +46,12 @@ func (c *Cluster) startLaunches(ctx context.Context, agentRef string, opts Optio
 		return err
 	}
 
-	err = live.StartInOrder(ctx, c.sys, c.order, c.nodes, func(ctx context.Context, n *node) error {
+	return live.StartInOrder(ctx, c.sys, c.order, c.nodes, func(ctx context.Context, n *node) error {
 		if err := c.startNode(ctx, n, launches[n.id], images[n.id]); err != nil {
 			return err
 		}
 		return c.awaitReady(ctx, n)
 	})
-	return c.adviseOnFiles(ctx, err)
 }
 
 // sourceOf returns a key that is equal for processes with the same images.
@@ -187,12 +186,8 @@ func (c *Cluster) createContainer(ctx context.Context, n *node, p cluster.Proces
 func (c *Cluster) confine(
 	ctx context.Context, n *node, p cluster.Process, config *container.Config, host *container.HostConfig,
 ) error {
-	config.User = fmt.Sprintf("%d:%d", c.sandbox.uid, nobody)
 	config.WorkingDir = dataDir // as for a local process
 	config.Entrypoint = c.sandbox.entrypoint(p)
-	host.CapDrop = []string{"ALL"}
-	host.SecurityOpt = []string{"no-new-privileges"}
-	host.ReadonlyRootfs = true
 
 	for i, folder := range c.sandbox.tempFolders {
 		// For a node's further containers, the daemon returns the existing volume.
@@ -203,11 +198,7 @@ func (c *Cluster) confine(
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: folder})
 	}
 
-	if c.sandbox.mounts != nil {
-		host.Mounts = append(host.Mounts, c.sandbox.mounts...)
-		// SELinux would deny access to the mounts, unless the user's files were relabelled.
-		host.SecurityOpt = append(host.SecurityOpt, "label=disable")
-	}
+	c.sandbox.restrict(config, host)
 	return nil
 }
 

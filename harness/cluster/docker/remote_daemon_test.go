@@ -46,6 +46,8 @@ func (d *sharedDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer([]any{map[string]any{"Id": sharedContainer, "Names": []string{"/c"}, "Labels": d.labels}})
 	case strings.HasSuffix(path, "/info"):
 		answer(map[string]any{"KernelVersion": "6.6.87.2-linuxkit", "MemTotal": 8 << 30})
+	case strings.HasSuffix(path, "/images/json"):
+		answer([]any{})
 	case strings.HasSuffix(path, "/networks"):
 		answer([]any{map[string]any{"Id": "n", "Name": "n", "Labels": d.labels}})
 	case strings.HasSuffix(path, "/volumes"):

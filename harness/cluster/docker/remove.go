@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,8 +20,8 @@ import (
 	"senkei/internal/base/dockerapi"
 )
 
-// Heal is the Docker part of the cleanup command, "senkei heal". It removes the containers, networks and volumes
-// that earlier runs left behind. The owner.Judge decides which runs are over.
+// Heal is the Docker part of the cleanup command, "senkei heal". It removes the containers, networks, volumes and
+// private images that earlier runs left behind. The owner.Judge decides which runs are over.
 //
 // Heal logs each removal, and returns the number of resources removed. It ignores resources that lack Senkei's
 // owner label, such as containers that the user started from a compose file.
@@ -40,7 +41,7 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error
 // label with an empty value matches any value.
 //
 // Program containers are removed first. Net containers follow, because Podman does not remove a container
-// while other containers use its network. Networks and volumes come last, because they cannot be removed
+// while other containers use its network. Networks, volumes and images come last, because they cannot be removed
 // while a container uses them.
 func remove(ctx context.Context, cli *client.Client, labels map[string]string,
 	selected func(labels map[string]string) bool, log func(string)) (int, error) {
@@ -80,8 +81,11 @@ func remove(ctx context.Context, cli *client.Client, labels map[string]string,
 			})
 		}
 	}
-	removed, failed := 0, []error{err, networkErr, volumeErr}
-	for _, independent := range [][]removal{programs, nets, rest} {
+	images, imageErr := imageRemovals(ctx, cli, f, selected)
+
+	stages := slices.AppendSeq([][]removal{programs, nets, rest}, slices.Chunk(images, 1))
+	removed, failed := 0, []error{err, networkErr, volumeErr, imageErr}
+	for _, independent := range stages {
 		done, err := live.Gather(independent, removal.run)
 		for i, r := range independent {
 			if done[i] {

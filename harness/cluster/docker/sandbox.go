@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,8 +14,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
 
+	"senkei/harness/agent"
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/child"
@@ -46,7 +45,7 @@ type sandbox struct {
 	links       map[string]string   // see recipe
 	env         map[string][]string // by sourceOf
 	mounts      []mount.Mount       // nil if the binaries are packed
-	tempFolders []string
+	tempFolders []string            // nil for the reference store
 }
 
 // CheckRuns returns a short reason if the binary of p cannot run in a container of the current daemon. It leaves a binary
@@ -134,7 +133,7 @@ func (c *Cluster) newSandbox(
 		if err := s.mount(ctx, binaries, daemon, filepath.Join(c.dir.Path, "host.copies")); err != nil {
 			return nil, err
 		}
-		refusal = c.tryMounts(ctx, s.mounts, agentRef)
+		refusal = c.tryMounts(ctx, s, agentRef)
 	}
 	if refusal == nil {
 		return s, nil
@@ -151,16 +150,42 @@ func emptySandbox(temp []string) *sandbox {
 	return &sandbox{uid: nobody, files: map[string]string{}, env: map[string][]string{}, tempFolders: temp}
 }
 
-// tryMounts creates a container with the given mounts, which never starts. A daemon may refuse them by policy, or lack
-// access to a home folder on NFS.
-func (c *Cluster) tryMounts(ctx context.Context, mounts []mount.Mount, image string) error {
+// hasUserBinaries reports whether any process starts from a binary other than the reference node.
+func (s *sandbox) hasUserBinaries() bool { return len(s.env) > 0 && s.tempFolders != nil }
+
+// restrict takes all privileges from a container, and gives it the sandbox's user and mounts.
+func (s *sandbox) restrict(config *container.Config, host *container.HostConfig) {
+	config.User = fmt.Sprintf("%d:%d", s.uid, nobody)
+	host.CapDrop = []string{"ALL"}
+	host.SecurityOpt = []string{"no-new-privileges"}
+	host.ReadonlyRootfs = true
+	if s.mounts == nil {
+		return
+	}
+
+	host.Mounts = append(host.Mounts, s.mounts...)
+	host.Init = new(false) // whatever the daemon's default is; see initPrograms
+
+	// SELinux would deny access to the mounts, unless the user's files were relabelled.
+	host.SecurityOpt = append(host.SecurityOpt, "label=disable")
+}
+
+// tryMounts starts a container in the sandbox. A daemon may refuse the mounts by policy, or lack access to a home folder
+// on NFS. It mounts nothing before the start, so creating the container would not be enough.
+func (c *Cluster) tryMounts(ctx context.Context, s *sandbox, agentRef string) error {
 	ctx, cancel := detachedContext(ctx)
 	defer cancel()
 
-	config := &container.Config{Image: image, Labels: c.labels()}
-	host := &container.HostConfig{NetworkMode: "none", Mounts: mounts}
-	_, err := c.cli.ContainerCreate(ctx, config, host, nil, nil, c.networkName()+".mounts")
-	return err
+	// Without input, the relay exits at once.
+	config := &container.Config{Image: agentRef, Cmd: []string{agent.RelayArg}, Labels: c.labels()}
+	host := &container.HostConfig{NetworkMode: "none"}
+	s.restrict(config, host)
+
+	created, err := c.cli.ContainerCreate(ctx, config, host, nil, nil, c.networkName()+".mounts")
+	if err != nil {
+		return err
+	}
+	return c.cli.ContainerStart(ctx, created.ID, container.StartOptions{})
 }
 
 // isStatic reports whether path is a statically linked executable.
@@ -222,6 +247,15 @@ func (s *sandbox) mount(ctx context.Context, binaries []binary, daemon localDaem
 	for _, path := range packed {
 		s.files[path] = path
 	}
+
+	// A rootless daemon's /etc consists of links into a mount below it. That mount may stay writable, but the nodes' user
+	// owns no file of this machine.
+	for _, m := range mounts {
+		if daemon.isRootless && m.Target == "/etc" {
+			m.BindOptions.NonRecursive = false
+		}
+	}
+
 	s.mounts, s.links = mounts, view.links
 	return err
 }
@@ -250,10 +284,18 @@ func homeFolders() map[int]string {
 // recipe returns the recipe for the image of p.
 func (s *sandbox) recipe(p cluster.Process) recipe {
 	p.Binary = checkout.Absolute(p.Binary)
-	return recipe{
+	r := recipe{
 		name: packedImage, files: s.files, links: s.links, uid: s.uid,
 		entry: imagePath(p.Binary), env: append([]string{"HOME=/tmp"}, s.env[sourceOf(p)]...),
 	}
+
+	// The reference node is no secret, wherever Senkei is installed.
+	for name, path := range s.files {
+		if s.hasUserBinaries() && checkout.IsPrivate(path, "") {
+			r.private = append(r.private, name)
+		}
+	}
+	return r
 }
 
 // entrypoint returns the command that starts p, or nil for the entry point of its image.
@@ -268,18 +310,14 @@ func (s *sandbox) entrypoint(p cluster.Process) []string {
 	return []string{initPrograms[i], "--", checkout.Absolute(p.Binary)}
 }
 
-// fileComplaint matches the ways in which programs say that they cannot open a file.
-var fileComplaint = regexp.MustCompile(
-	`(?i)no such file|not ?found|no module named|cannot (find|open|load)|can't (open|locate)|permission denied|read-only file`)
-
-// adviseOnFiles adds advice to the error of a first start, if a node has exited and a log complains about a file.
-func (c *Cluster) adviseOnFiles(ctx context.Context, err error) error {
-	complains := func(id history.NodeID) bool { return fileComplaint.MatchString(c.Said(ctx, id, live.LogTailLines)) }
-	if c.sandbox.mounts == nil || !errors.Is(err, cluster.ErrExited) || !slices.ContainsFunc(c.order, complains) {
+// advise adds advice to the error of a first start, if a node has exited and the sandbox may be the reason. Programs have
+// too many ways to report a missing file, so their logs cannot tell. s may be nil.
+func (s *sandbox) advise(err error) error {
+	if s == nil || !s.hasUserBinaries() || !errors.Is(err, cluster.ErrExited) {
 		return err
 	}
 
-	return fmt.Errorf("%w\nIn its container, a binary runs as user %d, and can write only to {{.Data}} and /tmp. It sees the "+
-		"system folders, and the description's folder unless that is a home folder or a shared one. If it lacks a file, or "+
-		"may not read one, list that under pack", err, c.sandbox.uid)
+	return fmt.Errorf("%w\nIn its container, a binary runs as user %d with HOME=/tmp, and sees only some files of this machine, "+
+		"all read-only. It can create files in {{.Data}} and /tmp. List any file that it lacks under pack, and set search paths "+
+		"such as PYTHONPATH under env. To run it without a container, pass --runtime local", err, s.uid)
 }

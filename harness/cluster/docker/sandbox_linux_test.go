@@ -51,6 +51,8 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 		".local/bin/knot":          "->../../.nvm/v1/bin/knot",
 		".venv/bin/snake":          "->/bin/sh",
 		".venv/pyvenv.cfg":         "home = ~/.pyenv/versions/3/bin\n",
+		"jdk/bin/java":             "#!/bin/sh",
+		"jdk/conf/security/policy": "",
 		"by-env":                   "#!/usr/bin/env snake\nknot",
 		"my store/start":           "#!/bin/sh\n# no snake\ncat ~/notes; exec knot",
 		"my store/module":          "",
@@ -74,6 +76,11 @@ func TestAProgramSeesOnlyItsPartOfTheHomeFolder(t *testing.T) {
 			[]string{"source/main.py", "source/module.py"},
 		},
 		"cargo": {cluster.Process{Binary: home + "/.cargo/bin/server"}, []string{".cargo/bin/server"}},
+		"a JDK": {cluster.Process{Binary: home + "/jdk/bin/java"}, []string{"jdk/bin/java", "jdk/conf/security/policy"}},
+		"a program's name in a message": {
+			cluster.Process{Binary: "/bin/sh", Args: []string{"-c", `echo "no snake"; echo "$(knot)"`}},
+			[]string{".nvm/v1/bin/knot", ".nvm/v1/lib/module"},
+		},
 		"a shim behind env": {
 			cluster.Process{Binary: home + "/by-env"},
 			[]string{"by-env", ".pyenv/shims/snake", ".pyenv/versions/3/lib/os"},
@@ -230,4 +237,63 @@ func TestADescriptionForAPackedImageSeesNoSettingsOfThisMachine(t *testing.T) {
 	}
 	require.True(t, seesSettings())
 	require.False(t, seesSettings("/usr/bin/env"))
+}
+
+func TestOnlyARootlessDaemonMountsWhatIsBelowEtc(t *testing.T) {
+	for _, isRootless := range []bool{false, true} {
+		s, shell := emptySandbox(nil), binary{Process: cluster.Process{Binary: "/bin/sh"}}
+		daemon := localDaemon{isRootless: isRootless}
+		require.NoError(t, s.mount(t.Context(), []binary{shell}, daemon, filepath.Join(t.TempDir(), "copies")))
+
+		for _, m := range s.mounts {
+			require.Equal(t, isRootless && m.Target == "/etc", !m.BindOptions.NonRecursive, m.Target)
+		}
+	}
+}
+
+func TestMountsThatFailOnlyAtTheStartAreRefused(t *testing.T) {
+	r := newRuns(t)
+	if _, err := mountingDaemon(cluster.Process{}); err != nil {
+		t.Skip(err)
+	}
+
+	tryAsEtc := func(source string) error {
+		c := &Cluster{cli: r.cli, run: r.options().Run}
+		defer func() {
+			_, err := remove(t.Context(), r.cli, c.labels(), func(map[string]string) bool { return true }, func(string) {})
+			require.NoError(t, err)
+		}()
+		agentRef, err := c.ensureImage(t.Context(), agentRecipe(r.agent), func(string) {})
+		require.NoError(t, err)
+
+		s := emptySandbox(nil)
+		s.mounts = []mount.Mount{{Type: mount.TypeBind, Source: source, Target: "/etc", ReadOnly: true}}
+		return c.tryMounts(t.Context(), s, agentRef)
+	}
+	require.NoError(t, tryAsEtc("/etc"))
+	require.Error(t, tryAsEtc(t.TempDir()), "the daemon cannot create /etc/hostname there")
+}
+
+func TestATemporaryFolderIsScratchUnlessItHoldsTheProject(t *testing.T) {
+	require.True(t, isScratchFolder("/tmp/store-n1", "/tmp/project/test"))
+	require.True(t, isScratchFolder("/var/tmp/store/n1", "/var/tmp"))
+	require.False(t, isScratchFolder("/tmp/project/classes", "/tmp/project/test"))
+	require.False(t, isScratchFolder("/srv/classes", "/tmp/project/test"))
+	require.False(t, isScratchFolder(makeHome(t, map[string]string{"settings": ""})+"/settings", "/srv"))
+}
+
+func TestAPackedImageKnowsItsPrivateFiles(t *testing.T) {
+	key := makeHome(t, map[string]string{"key": ""}) + "/key"
+	s, p := emptySandbox(tempFolders), cluster.Process{Binary: "/bin/cat", Pack: []string{filepath.Dir(key)}}
+	require.NoError(t, s.pack(t.Context(), []binary{{Process: p}}))
+	require.Equal(t, []string{key}, s.recipe(p).private)
+}
+
+func TestAnyExitOfAUsersBinaryGetsAdvice(t *testing.T) {
+	s := emptySandbox(tempFolders)
+	require.Equal(t, cluster.ErrExited, s.advise(cluster.ErrExited), "all nodes start from images")
+
+	require.NoError(t, s.pack(t.Context(), []binary{{Process: cluster.Process{Binary: "/bin/cat"}}}))
+	require.Regexp(t, "under pack.*--runtime local", s.advise(cluster.ErrExited).Error())
+	require.Equal(t, context.Canceled, s.advise(context.Canceled))
 }

@@ -122,14 +122,14 @@ func (c *Cluster) start(ctx context.Context, opts Options) error {
 		err = c.startLaunches(ctx, agentRef, opts)
 	}
 	if err != nil {
-		return err
+		return c.sandbox.advise(err)
 	}
 	addrs := map[history.NodeID]live.Address{}
 	for id, n := range c.nodes {
 		addrs[id] = live.Address{Harness: n.ports, Nodes: n.addressesOn(n.ip.String()), Listens: c.listens(n)}
 	}
 	if err := live.Form(ctx, c.sys, c.order, addrs, c); err != nil {
-		return err
+		return c.sandbox.advise(err)
 	}
 	c.Shell = live.New(c.sys, c.object, addrs, opts.OpTimeout)
 	return nil

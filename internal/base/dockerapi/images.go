@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -43,8 +44,11 @@ func ScopedImageName(name string) string {
 func BuildImage(
 	ctx context.Context, cli *client.Client, ref string, write func(io.Writer) error, options build.ImageBuildOptions,
 ) error {
+	labels := map[string]string{ImageLabel: ref}
+	maps.Copy(labels, options.Labels)
+
 	options.Tags = []string{ref}
-	options.Labels = map[string]string{ImageLabel: ref}
+	options.Labels = labels
 	options.Remove = true
 	options.ForceRemove = true
 
@@ -77,6 +81,12 @@ func DropOldImages(ctx context.Context, cli *client.Client, name, ref string) er
 func isOwnTag(img image.Summary, tag string) bool {
 	given := img.Labels[ImageLabel]
 	return given != "" && slices.Contains([]string{given, "localhost/" + given, "docker.io/" + given}, tag)
+}
+
+// HasForeignTag reports whether the image has a name that Senkei did not give it.
+func HasForeignTag(img image.Summary) bool {
+	const untagged = "<none>:<none>" // before version 1.43 of the API
+	return slices.ContainsFunc(img.RepoTags, func(tag string) bool { return tag != untagged && !isOwnTag(img, tag) })
 }
 
 // staleImages returns the names of the images to remove. It considers only images that Senkei made.
