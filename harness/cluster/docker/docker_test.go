@@ -371,6 +371,7 @@ func TestNodesStartFromAFolderAndFromAnImageWithTheirFiles(t *testing.T) {
 	binary, err := os.ReadFile(echo.Launch(cluster.Endpoint{}).Processes[0].Binary)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "node"), binary, 0o755))
+	require.NoError(t, os.Chmod(filepath.Join(folder, "node"), 0o755)) // the image of a private file would end with its run
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "Dockerfile"),
 		[]byte("FROM scratch\nCOPY node /node\nENTRYPOINT [\"/node\"]\n"), 0o644))
 	from := cluster.Process{Build: folder}
