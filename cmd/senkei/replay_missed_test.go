@@ -48,7 +48,7 @@ func TestAPlanThatMissesItsBuiltInBugIsUnknown(t *testing.T) {
 		require.NoError(t, err)
 		return dir
 	}
-	requireExit(t, cli.ExitInvalid, "replay", "read-without-round", results)
+	requireExit(t, cli.ExitInvalid, "replay", "vote-forgotten-on-restart", results)
 	failed := latest()
 	require.NoError(t, harness.Dir(failed).WriteReplays(harness.Replays{Tries: 10, Found: 10}))
 
