@@ -170,7 +170,20 @@ func TestAnyCombinationOfFlagsReplaysExactly(t *testing.T) {
 		}
 	})
 
-	for _, name := range slices.Concat(slices.Collect(maps.Keys(flagValues)), []string{"nemesis", "profile", "schedule"}) {
-		require.True(t, replayed[name], "no run had --%s", name)
+	// The random combinations may have missed a flag. It then gets a run of its own.
+	values := map[string][]string{"nemesis": {"kill"}, "profile": {"mixed"}, "schedule": {schedulePath}}
+	maps.Copy(values, flagValues)
+	for name, choices := range values {
+		if replayed[name] {
+			continue
+		}
+
+		args := []string{"--runtime=sim", "--seed=1", "--time=16s", "--rate=5", "--" + name + "=" + choices[len(choices)-1]}
+		dir := record(ctx, t, store, args)
+		if dir == "" {
+			dir = record(ctx, t, store, append(args, "--workload=txn-append")) // some flags need transactions
+		}
+		require.NotEmpty(t, dir, "no run had --%s", name)
+		requireExactReplay(ctx, t, store, dir)
 	}
 }
