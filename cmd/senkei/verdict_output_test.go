@@ -24,17 +24,18 @@ import (
 )
 
 // shownLines returns the lines of the last verdict in output as a terminal of 100 columns shows them, without the
-// warnings.
+// warnings. A path or a command counts as one line, since its length depends on the machine.
 func shownLines(output string) (shown []string) {
 	verdict := output[strings.LastIndex("\n"+output, "\n\n")+1:]
 	for line := range strings.SplitSeq(strings.TrimSpace(verdict), "\n") {
 		if strings.HasPrefix(line, "Warning: ") || strings.HasPrefix(line, "note: ") {
 			continue
 		}
-		if !codeLabel.MatchString(line) {
-			line = terminal.WrapLine(line, 100)
+		if codeLabel.MatchString(line) {
+			shown = append(shown, line)
+			continue
 		}
-		for part := range strings.SplitSeq(line, "\n") {
+		for part := range strings.SplitSeq(terminal.WrapLine(line, 100), "\n") {
 			for row := range slices.Chunk([]rune(part), 100) {
 				shown = append(shown, string(row))
 			}
@@ -43,7 +44,7 @@ func shownLines(output string) (shown []string) {
 	return shown
 }
 
-var codeLabel = regexp.MustCompile(`^(Report|Reproduce|Result|Try more|For a report): `)
+var codeLabel = regexp.MustCompile(`^(Report|Reproduce|Diagnose|Signature|Result|Try more|For a report): `)
 
 // requireShortVerdict requires that output ends in a short verdict that agrees with the exit code.
 func requireShortVerdict(t *testing.T, code int, output string) {

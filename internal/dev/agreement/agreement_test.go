@@ -147,6 +147,9 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 	}
 }
 
+// linkLabel begins a line with a path or a command, which counts as one line however long it is.
+var linkLabel = regexp.MustCompile(`^(Report|Reproduce|Diagnose|Signature|Result|Test a fix): `)
+
 // requireShortVerdict requires that out ends in the verdict of the exit code, within its limit on lines of 100 columns.
 func requireShortVerdict(t *testing.T, code int, out string) {
 	start := strings.LastIndex(out, "\n"+[]string{"VALID", "INVALID", "UNKNOWN"}[code]+": ")
@@ -154,7 +157,9 @@ func requireShortVerdict(t *testing.T, code int, out string) {
 	t.Log(out[start:])
 	lines := 0
 	for line := range strings.SplitSeq(out[start:], "\n") {
-		if !strings.HasPrefix(line, "Warning: ") {
+		if linkLabel.MatchString(line) {
+			lines++
+		} else if !strings.HasPrefix(line, "Warning: ") {
 			lines += (len([]rune(line)) + 99) / 100
 		}
 	}

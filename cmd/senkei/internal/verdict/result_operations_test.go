@@ -23,7 +23,9 @@ func TestACrowdedVerdictListsTheNamedOperationsAndCountsTheRest(t *testing.T) {
 
 	v := New(checker.Invalid, "INVALID", "the history is not linearizable")
 	v.addOperations(core)
-	v.AddCode(RankLink, "Report", strings.Repeat("long/", 200))
+	for range otherLinesMax {
+		v.AddCode(RankLink, "Report", "report.html")
+	}
 	var out strings.Builder
 	v.Print(&out, false)
 

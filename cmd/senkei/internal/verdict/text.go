@@ -17,7 +17,8 @@ import (
 // This file lays out the verdict with which a command ends. The command adds all that it has to say to a Text,
 // each paragraph with a rank. The ranks decide which paragraphs fit the limit on lines. --verbose prints them all.
 
-// The limits count lines as a terminal of Columns shows them, so a verdict has the same words on every screen.
+// The limits count lines as a terminal of Columns shows them, so a verdict has the same words on every screen. A link
+// counts as one line however long its path is, so a verdict also has the same words in every folder.
 const (
 	Columns       = 100
 	ValidLinesMax = 5
@@ -163,13 +164,13 @@ func (v *Text) abridge() []paragraph {
 	for i, p := range v.paragraphs {
 		byRank[p.rank] = append(byRank[p.rank], i)
 		if p.rank == RankLink {
-			room -= p.height()
+			room--
 		}
 		if p.rank > RankLink {
 			shown[i].text = ""
 		}
 	}
-	room = max(room, 1) // the headline shows even beside an endless path
+	room = max(room, 1) // the headline shows beside any number of links
 	// extend shows as much of text in paragraph i as fits, if that is more than it shows already.
 	extend := func(i int, text string, reserved int) {
 		room += shown[i].height()
