@@ -37,7 +37,7 @@ func postgresServer(t *testing.T) (cluster.System, cluster.Node) {
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"sql": testport.Reserve(t)}}
-	dir, err := os.MkdirTemp("", "senkei-sql-")
+	dir, err := os.MkdirTemp("", "senkei sql-") // the start script must quote the path
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	launch := sys.Launch(cluster.Endpoint{

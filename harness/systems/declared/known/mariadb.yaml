@@ -40,8 +40,8 @@ processes:
     files:
       start.sh: |
         set -e
-        export TMPDIR={{.Data}}
-        data={{.Data}}/maria
+        export TMPDIR={{shell .Data}}
+        data={{shell .Data}}/maria
         if [ "$(id -u)" = 0 ]; then as=--user=root; fi
         if ! [ -d "$data" ]; then
           rm -rf "$data.new"
@@ -49,7 +49,7 @@ processes:
           mkdir -p "$data.new"/{{shell .Vars.database}}
           sync "$data.new" "$data.new"/* "$data.new"/*/*
           mv "$data.new" "$data"
-          sync {{.Data}}
+          sync {{shell .Data}}
         fi
         exec mariadbd --no-defaults $as --datadir="$data" --bind-address={{.Bind "sql"}} --port={{.Port "sql"}} --socket="$data/socket" --skip-name-resolve --skip-grant-tables --transaction-isolation=READ-COMMITTED
 ready:

@@ -37,11 +37,11 @@ processes:
       start.sh: |
         set -e
         if [ "$(id -u)" = 0 ]; then
-          chown -R postgres {{.Data}}
+          chown -R postgres {{shell .Data}}
           exec setpriv --reuid=postgres --regid=postgres --clear-groups sh "$0"
         fi
         for folder in /usr/lib/postgresql/*/bin; do PATH="$folder:$PATH"; done
-        data={{.Data}}/pg
+        data={{shell .Data}}/pg
         if ! [ -d "$data" ]; then
           rm -rf "$data.new"
           initdb -D "$data.new" -U {{shell .Vars.user}} -A trust -E UTF8 --locale=C >/dev/null
@@ -49,9 +49,9 @@ processes:
             echo CREATE DATABASE {{shell (quote .Vars.database)}} | postgres --single -D "$data.new" postgres >/dev/null
           fi
           mv "$data.new" "$data"
-          sync {{.Data}}  # initdb syncs its own files, but not their folder's new name
+          sync {{shell .Data}}  # initdb syncs its own files, but not their folder's new name
         fi
-        exec postgres -D "$data" -h {{.Bind "sql"}} -p {{.Port "sql"}} -c hba_file={{.Data}}/pg_hba.conf -c unix_socket_directories=
+        exec postgres -D "$data" -h {{.Bind "sql"}} -p {{.Port "sql"}} -c hba_file={{shell .Data}}/pg_hba.conf -c unix_socket_directories=
 ready:
   - postgres: SELECT 1
 form:

@@ -17,7 +17,7 @@ processes:
       redis.conf: |
         port {{.Port "redis"}}
         bind {{.Bind "redis"}}
-        dir {{.Data}}
+        dir {{quote .Data}}
         protected-mode no
         {{if .Vars.password}}requirepass {{quote .Vars.password}}
         masterauth {{quote .Vars.password}}{{end}}

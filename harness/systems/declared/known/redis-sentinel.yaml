@@ -16,7 +16,7 @@ processes:
       redis.conf: |
         port {{.Port "redis"}}
         bind {{.Bind "redis"}}
-        dir {{.Data}}
+        dir {{quote .Data}}
         protected-mode no
         {{if .Vars.password}}requirepass {{quote .Vars.password}}
         masterauth {{quote .Vars.password}}{{end}}
@@ -33,7 +33,7 @@ processes:
       sentinel.conf: |
         port {{.Port "sentinel"}}
         bind {{.Bind "sentinel"}}
-        dir {{.Data}}
+        dir {{quote .Data}}
         protected-mode no
         sentinel resolve-hostnames yes
         sentinel announce-ip {{.Host .ID}}
