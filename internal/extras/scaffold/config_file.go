@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/scaffold/gosource"
 )
@@ -43,9 +44,9 @@ var (
 
 // findConfigFile returns the server's configuration file, if the repository has an example of it.
 func (p *startPlan) findConfigFile() configFile {
-	root := os.DirFS(cmp.Or(p.root, p.program.Dir))
+	root := cmp.Or(p.root, p.program.Dir)
 	var files []string
-	walkSource(root, exampleDepthMax, func(name string) { files = append(files, name) })
+	walkSource(os.DirFS(root), exampleDepthMax, func(name string) { files = append(files, name) })
 
 	for i, setting := range p.settings {
 		isKnown := slices.ContainsFunc(p.known, func(k knownSetting) bool { return k.index == i })
@@ -117,13 +118,19 @@ func examplesOf(name string, files []string) []string {
 	return series
 }
 
-// readExamples returns the contents of the files, or nil unless all are short texts without secrets.
-func readExamples(root fs.FS, names []string) (texts []string) {
+// readExamples returns the contents of the files, or nil unless all are short texts without secrets, which other
+// users may read.
+func readExamples(root string, names []string) (texts []string) {
 	for _, name := range names {
-		if info, err := fs.Stat(root, name); err != nil || info.Size() > exampleSizeMax {
+		file := filepath.Join(root, name)
+		if checkout.IsPrivate(file, root) {
 			return nil
 		}
-		content, err := fs.ReadFile(root, name)
+		if info, err := os.Stat(file); err != nil || info.Size() > exampleSizeMax {
+			return nil
+		}
+
+		content, err := os.ReadFile(file)
 		text := strings.ReplaceAll(string(content), "\r\n", "\n")
 
 		visible := strings.NewReplacer("\n", "", "\t", "").Replace(text)

@@ -3,6 +3,7 @@ package scaffold
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"text/template"
@@ -65,4 +66,17 @@ func TestALinkIsNoExample(t *testing.T) {
 		t.Skip(err)
 	}
 	require.NotContains(t, draftIn(t, dir), "hunter2")
+}
+
+func TestAPrivateExampleIsNotCopied(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the mode of a file does not say who may read it")
+	}
+	dir := t.TempDir()
+	file := filepath.Join(dir, "config.toml")
+	require.NoError(t, os.WriteFile(file, []byte("a = 1"), 0o600))
+	require.Empty(t, readExamples(dir, []string{"config.toml"}))
+
+	require.NoError(t, os.Chmod(file, 0o644))
+	require.Equal(t, []string{"a = 1"}, readExamples(dir, []string{"config.toml"}))
 }
