@@ -134,8 +134,8 @@ SLOW      ?=
 export RAPID_SEED ?= 1
 
 # `make lint` vets, so the tests need not. The compiler, the linker, the linters and the tests are all faster if
-# they collect garbage less often.
-GOTEST    = GOGC=400 go run ./internal/dev/testrun -vet=off -timeout 45m -count=$(COUNT)
+# they collect garbage less often. Under a strict umask, Senkei would take every file of a test for a private one.
+GOTEST    = umask 022; GOGC=400 go run ./internal/dev/testrun -vet=off -timeout 45m -count=$(COUNT)
 # Tests often wait, so more packages run at a time than there are processors.
 AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),2,1))
 

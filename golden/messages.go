@@ -14,12 +14,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/dev/testdir"
 )
 
-// These patterns match the parts of a message that differ between runs: temporary directories, ports and log
-// timestamps. The [Says] function masks them.
+// These patterns match the parts of a message that differ between runs: ports and log timestamps. The [Says] function
+// masks them, as it does temporary directories.
 var (
-	tempDirPattern   = regexp.MustCompile(regexp.QuoteMeta(os.TempDir()) + `/Test\w+/\d+`)
 	portPattern      = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 	timestampPattern = regexp.MustCompile(`\b\d\d:\d\d:\d\d\.\d{6}\b`)
 )
@@ -79,7 +80,7 @@ func Says(t testing.TB, said any) {
 	if lines, ok := said.([]string); ok {
 		said = strings.Join(lines, "\n")
 	}
-	text := tempDirPattern.ReplaceAllString(fmt.Sprint(said), "TEMP")
+	text := testdir.Mask(fmt.Sprint(said))
 	text = portPattern.ReplaceAllString(text, "127.0.0.1:PORT")
 	text = timestampPattern.ReplaceAllString(text, "TIME")
 	messages[t] = append(messages[t], message{callerLines(), text})

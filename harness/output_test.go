@@ -73,6 +73,9 @@ func TestAnOutputIsWrittenWholeOrNotAtAll(t *testing.T) {
 }
 
 func TestOutputWriteFailureIsAnError(t *testing.T) {
+	if _, err := os.Stat("/dev/full"); err != nil {
+		t.Skip("needs the /dev/full of Linux")
+	}
 	require.ErrorIs(t, Output{Flag: "--out", Path: "/dev/full"}.Write(t.Context(), text("x")), syscall.ENOSPC)
 	require.Error(t, Output{Flag: "--out", Path: "/proc/out"}.Write(t.Context(), text("x")))
 	require.NoError(t, Output{Flag: "--out", Path: "/dev/null"}.Write(t.Context(), text("x")))

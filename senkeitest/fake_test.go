@@ -36,13 +36,17 @@ func (f *fake) Errorf(format string, args ...any) {
 func (f *fake) Failed() bool     { return len(f.said) > 0 }
 func (f *fake) Cleanup(c func()) { f.cleanups = append(f.cleanups, c) }
 
-// end runs the cleanups and returns the recorded failure messages.
+// end runs the cleanups and returns the recorded failure messages. It unquotes the history's path, which needs
+// quotes only with some values of TMPDIR.
 func (f *fake) end() string {
 	for _, c := range f.cleanups {
 		c()
 	}
 	f.cleanups = nil
-	return strings.Join(f.said, "\n")
+
+	said := strings.Join(f.said, "\n")
+	path := pathIn(said, "History")
+	return strings.ReplaceAll(said, "check '"+path+"'", "check "+path)
 }
 
 // pathIn returns the path that follows the given label in a failure message.

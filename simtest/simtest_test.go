@@ -91,7 +91,7 @@ func TestCorrectNodePasses(t *testing.T) {
 func TestFailureIsShrunkAndReported(t *testing.T) {
 	said := runAndCapture(t, newMemoryNode(nil), Options{Nodes: 2, Seeds: 5, Profiles: []string{"calm"}})
 	require.Less(t, strings.Count(said, " asks n"), 4, said)
-	report := regexp.MustCompile(`Report with all messages: (\S+)`).FindStringSubmatch(said)
+	report := regexp.MustCompile(`Report with all messages: (.+)`).FindStringSubmatch(said)
 	require.Len(t, report, 2, said)
 	golden.Says(t, strings.ReplaceAll(said, filepath.Dir(report[1]), "FOLDER"))
 	page, err := os.ReadFile(report[1])

@@ -18,6 +18,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/dev/testdir"
 )
 
 // testdata/cases holds histories as people and other tools write them. expected.tsv gives the exit
@@ -64,7 +65,7 @@ func outputProblem(output, pieces string) string {
 			return "it does not fit: " + piece
 		}
 	}
-	for line := range strings.Lines(output) {
+	for line := range strings.Lines(testdir.Mask(output)) {
 		if utf8.RuneCountInString(line) > 310 {
 			return fmt.Sprintf("a line has %d characters", utf8.RuneCountInString(line))
 		}

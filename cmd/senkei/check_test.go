@@ -197,6 +197,18 @@ func TestARunRefusesAnUnknownAlgorithmBeforeItStarts(t *testing.T) {
 	require.NoDirExists(t, store)
 }
 
+func TestAFullOutputDeviceHasItsOwnExitCode(t *testing.T) {
+	if _, err := os.Stat("/dev/full"); err != nil {
+		t.Skip("needs the /dev/full of Linux")
+	}
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("h.jsonl", []byte(stale), 0o644))
+
+	s := newTranscript(t)
+	s.senkei(cli.ExitDiskFull, "check", "h.jsonl", "--certificate", "/dev/full")
+	s.senkei(cli.ExitDiskFull, "convert", "h.jsonl", "--to", "edn", "-o", "/dev/full")
+}
+
 func TestOutputNeverOverwritesAnInput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, content := range map[string]string{"h.jsonl": stale, "notes": "precious"} {
@@ -211,7 +223,6 @@ func TestOutputNeverOverwritesAnInput(t *testing.T) {
 		for _, out := range []string{"h.jsonl", filepath.Join(".", "h.jsonl"), "hard", "soft", "notes", "."} {
 			s.senkei(cli.ExitUsage, append(command, out)...)
 		}
-		s.senkei(cli.ExitDiskFull, append(command, "/dev/full")...)
 	}
 	history, err := os.ReadFile("h.jsonl")
 	require.NoError(t, err)

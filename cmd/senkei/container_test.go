@@ -40,7 +40,7 @@ func TestWithoutDockerOneMessageGivesTheRemedy(t *testing.T) {
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	t.Setenv(simcontainer.ImageVariable, "golang")
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(os.TempDir(), "none"))
+	t.Setenv("DOCKER_HOST", "unix:///no/docker.sock")
 
 	for _, command := range []string{"sim", "hunt --runtime=sim", "run --runtime=sim", "system check --runtime=sim"} {
 		code, stdout, stderr := senkei(append(strings.Fields(command), description)...)

@@ -28,7 +28,7 @@ import (
 
 func TestHealRemovesForeignRunsOnlyByName(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(os.TempDir(), "none"))
+	t.Setenv("DOCKER_HOST", "unix:///no/docker.sock")
 	testscope.Enter(t)
 	mine, err := owner.TempDir("mine")
 	require.NoError(t, err)
@@ -52,7 +52,7 @@ func TestHealRemovesForeignRunsOnlyByName(t *testing.T) {
 
 func TestHealTakesARunsFolder(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(os.TempDir(), "none"))
+	t.Setenv("DOCKER_HOST", "unix:///no/docker.sock")
 	testscope.Enter(t)
 
 	// Two runs start in the same second. Their owners have ended, because no process has so high an ID.

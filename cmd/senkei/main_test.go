@@ -15,6 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
+	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
+	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 )
@@ -255,11 +258,27 @@ func TestFaultsShowsRuntimeSupport(t *testing.T) {
 	defer daemon.Close()
 	t.Setenv("DOCKER_HOST", "tcp://"+daemon.Listener.Addr().String())
 
-	s := newTranscript(t)
-	out, _ := s.senkei(0, "faults")
+	code, out, stderr := senkei("faults")
+	require.Zero(t, code, stderr)
 	for line := range strings.Lines(out) {
 		require.Less(t, len(line), 62, "it fits 60 columns")
 	}
+
+	// Real nodes get disk and clock faults only from root, on Linux. So the transcript leaves those cells out.
+	answer := map[bool]string{true: "yes", false: "no"}
+	offers := live.Offers(node.System{}, true)
+	disks, clocks := answer[offers[cluster.CanCutPower] == nil], answer[offers[cluster.CanSetClocks] == nil]
+	for fault, cells := range map[string][]string{
+		"power": {disks, disks}, "disk": {disks, disks}, "crash": {disks, disks}, "clock": {"no", clocks},
+	} {
+		const row = "\n%-9s %-6s %-5s "
+		want := fmt.Sprintf(row, fault, cells[0], cells[1])
+		require.Contains(t, out, want)
+		out = strings.Replace(out, want, fmt.Sprintf(row, fault, "?", "?"), 1)
+	}
+
+	s := newTranscript(t)
+	s.record("$ senkei faults\n" + out + stderr)
 	s.senkei(0, "faults", "show", "replace", "kill")
 	s.senkei(cli.ExitUsage, "faults", "show", "kil")
 }

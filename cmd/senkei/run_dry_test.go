@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -56,7 +55,7 @@ func TestADryRunRefusesAScheduleAsARunDoes(t *testing.T) {
 }
 
 func TestADryRunNeedsNoDocker(t *testing.T) {
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "absent.sock"))
+	t.Setenv("DOCKER_HOST", "unix:///no/docker.sock")
 	enterWithSchedule(t, "at: 1s, for: 1s, fault: loss", "at: 3s, for: 1s, fault: power, targets: all")
 	for _, runtime := range []string{"auto", "docker"} {
 		code, stdout, stderr := senkei("run", "--dry-run", "--runtime", runtime, "--schedule", "steps.yaml")

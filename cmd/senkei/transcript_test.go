@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/golden"
+	"senkei/internal/dev/testdir"
 	"senkei/internal/dev/testlevel"
 )
 
@@ -19,7 +20,6 @@ var variableOutput = []struct {
 	what *regexp.Regexp
 	name string
 }{
-	{regexp.MustCompile(regexp.QuoteMeta(os.TempDir()) + `/Test\w+/\d+`), "TEMP"},
 	{regexp.MustCompile(`\d{8}T\d{6}\.\d{3}Z`), "TIME"},
 	{regexp.MustCompile(`in \d+\.\d s, \d+ states/s`), "in 0.0 s, 0 states/s"},
 	{regexp.MustCompile(`transitions in \d+\.\d s`), "transitions in 0.0 s"},
@@ -63,6 +63,7 @@ func (t *transcript) record(text string) {
 	if dir, err := os.Getwd(); err == nil {
 		text = strings.ReplaceAll(text, dir, "HERE")
 	}
+	text = testdir.Mask(text)
 	for _, v := range variableOutput {
 		text = v.what.ReplaceAllString(text, v.name)
 	}

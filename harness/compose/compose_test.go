@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -24,7 +26,15 @@ func composeFile(t *testing.T, nodes int) []byte {
 }
 
 func TestThreeNodesLookLikeTheGoldenFile(t *testing.T) {
-	golden.Equal(t, "three", string(composeFile(t, 3)))
+	text := string(composeFile(t, 3))
+
+	// On other systems, the file also chooses the executable for Linux.
+	if runtime.GOOS != "linux" {
+		argument := regexp.MustCompile(` +args:\n +ON: -linux-` + runtime.GOARCH + `\n`)
+		require.Regexp(t, argument, text)
+		text = argument.ReplaceAllString(text, "")
+	}
+	golden.Equal(t, "three", text)
 }
 
 func TestNodesHavePeersPortsAndVolumes(t *testing.T) {

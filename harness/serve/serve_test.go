@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -26,6 +27,7 @@ import (
 	"senkei/harness/browsertest"
 	"senkei/harness/campaign"
 	"senkei/harness/cluster/owner"
+	"senkei/internal/dev/testdir"
 )
 
 const markup = `<img src=x onerror=alert(1)><script>alert(2)</script>`
@@ -149,8 +151,8 @@ func TestUnjudgedRunShowsCounts(t *testing.T) {
 	require.Contains(t, state(owner.Self()), "<h2>Running</h2>")
 	ended, _, _ := strings.Cut(owner.Self(), ":")
 	page := state(ended + ":1") // same PID, but another start time
-	for _, part := range []string{"interrupted", "Operations recorded: 1", "senkei check " + dir + "/d", "1 kill"} {
-		require.Contains(t, page, part)
+	for _, part := range []string{"interrupted", "Operations recorded: 1", "senkei check TEMP/d", "1 kill"} {
+		require.Contains(t, testdir.Mask(html.UnescapeString(page)), part)
 	}
 }
 

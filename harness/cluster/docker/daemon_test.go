@@ -22,13 +22,12 @@ import (
 	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/dev/testdir"
 )
 
 // home gives the test an empty home directory with no daemon configured, and returns its path.
 func home(t *testing.T) string {
-	home, err := os.MkdirTemp("", "h") // a socket path must be short
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(home) })
+	home := testdir.Short(t)
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_RUNTIME_DIR", filepath.Join(home, "run"))
 	for _, name := range []string{
@@ -141,7 +140,7 @@ func TestDisksAreNotOfferedWhereTheDaemonDoesNotSeeThem(t *testing.T) {
 		"/nowhere/_data": "cannot see the disks created here",
 	} {
 		var removed atomic.Bool
-		t.Setenv("DOCKER_HOST", listen(t, t.TempDir(), "d",
+		t.Setenv("DOCKER_HOST", listen(t, testdir.Short(t), "d",
 			http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/volumes/v") {
 					removed.Store(true)

@@ -16,12 +16,13 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/checkout"
+	"senkei/internal/dev/testdir"
 )
 
 // makeHome creates a home folder with the given files, in which "~" stands for that folder. A text that begins with "->"
 // makes a link. Only their owner may read the files.
 func makeHome(t *testing.T, files map[string]string) string {
-	home := filepath.Join(t.TempDir(), "home")
+	home := filepath.Join(testdir.Short(t), "home")
 	for name, text := range files {
 		path, text := filepath.Join(home, name), strings.ReplaceAll(text, "~", home)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))

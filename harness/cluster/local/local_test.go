@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
 	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
+	"senkei/harness/cluster/processes"
 	"senkei/history"
 	"senkei/internal/base/testscope"
 )
@@ -46,15 +46,15 @@ func leftovers(t *testing.T, run string) []string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join(os.TempDir(), "senkei-"+run+"-*"))
 	require.NoError(t, err)
-	all, err := procfs.AllProcs()
+	table, err := processes.Look()
 	require.NoError(t, err)
 	namesOwnerInScope := func(variable string) bool {
 		return strings.HasPrefix(variable, envOwner+"=") && strings.Contains(variable, testscope.Current())
 	}
-	for _, proc := range all {
-		environ, err := proc.Environ()
-		if err == nil && slices.Contains(environ, envRun+"="+run) && slices.ContainsFunc(environ, namesOwnerInScope) {
-			found = append(found, fmt.Sprintf("process %d", proc.PID))
+	for _, proc := range table.All() {
+		environ := processes.Environ(proc.ID)
+		if slices.Contains(environ, envRun+"="+run) && slices.ContainsFunc(environ, namesOwnerInScope) {
+			found = append(found, fmt.Sprintf("process %d", proc.ID))
 		}
 	}
 	return found

@@ -2,18 +2,25 @@ package local
 
 import (
 	"os/exec"
+	"runtime"
 	"testing"
 
 	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/dev/testdir"
 )
 
 func recordNothing(int) error { return nil }
 
 // A server such as PostgreSQL forks a process for each client, even while it is being killed.
 func TestChildrenThatAreStartedDuringAKillDieWithTheirParent(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs the /proc of Linux")
+	}
+
 	for range 20 {
-		dir := t.TempDir()
+		dir := testdir.Resolved(t)
 		cmd := exec.Command("sh", "-c", "i=0; while [ $i -lt 200 ]; do sleep 20 & i=$((i+1)); done; wait")
 		cmd.Dir = dir
 		p, err := spawn(cmd, nil, recordNothing)

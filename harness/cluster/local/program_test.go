@@ -50,7 +50,13 @@ func allProcesses(t *testing.T, c *Cluster) []processes.Process {
 }
 
 func TestFaultsReachAllProgramsAndChildren(t *testing.T) {
-	c := startWithSidecar(t, "setsid sleep 1000 & sleep 1000 & wait")
+	// One child leaves its session, where the machine has the command for that.
+	script := "sleep 1000 & sleep 1000 & wait"
+	if _, err := exec.LookPath("setsid"); err == nil {
+		script = "setsid " + script
+	}
+
+	c := startWithSidecar(t, script)
 	var all []processes.Process
 	require.NoError(t, live.Poll(t.Context(), verifyTimeout, verifyInterval, func(context.Context) error {
 		all = allProcesses(t, c)

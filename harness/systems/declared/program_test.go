@@ -6,6 +6,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +16,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/processes"
 	"senkei/history"
 )
 
@@ -185,7 +187,10 @@ func TestProgramStartsAreLimitedAndCleanedUp(t *testing.T) {
 	cancel()
 	running.Wait()
 	for _, pid := range started() {
-		require.NoFileExists(t, "/proc/"+pid+"/exe")
+		id, err := strconv.Atoi(pid)
+		require.NoError(t, err)
+		_, lives := processes.Find(id)
+		require.False(t, lives)
 	}
 }
 

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/dev/testdir"
 )
 
 func TestFallbackSocket(t *testing.T) {
-	home, err := os.MkdirTemp("", "h") // a socket path must be short
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(home) })
+	home := testdir.Short(t)
 
 	run := filepath.Join(home, "run")
 	listen := func(name string) string {

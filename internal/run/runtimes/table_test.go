@@ -12,7 +12,7 @@ import (
 )
 
 func TestAFallbackToLocalProcessesIsExplainedBriefly(t *testing.T) {
-	t.Setenv("DOCKER_HOST", "unix://"+filepath.Join(t.TempDir(), "none"))
+	t.Setenv("DOCKER_HOST", "unix:///no/docker.sock")
 	chosen, why, err := Choose(t.Context(), systems.System{}, Auto)
 	require.NoError(t, err)
 	require.Equal(t, "local", chosen.Name)

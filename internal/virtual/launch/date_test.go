@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testdir"
 	"senkei/node/certtest"
 )
 
@@ -49,7 +50,7 @@ func TestCertificatesAreFoundWhereSettingsNameThem(t *testing.T) {
 	})
 	certificate := filepath.Join(dir, "node.crt")
 	require.NoError(t, os.WriteFile(certificate, text, 0o644))
-	config := filepath.Join(t.TempDir(), "server.conf")
+	config := filepath.Join(testdir.Short(t), "server.conf")
 	require.NoError(t, os.WriteFile(config, []byte(`tls { cert_file: "`+certificate+`" }`), 0o644))
 
 	for setting, want := range map[string]bool{
