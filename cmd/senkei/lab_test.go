@@ -14,6 +14,10 @@ import (
 )
 
 func TestLabSolvePrintsAWorkingPatch(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("needs git")
+	}
+
 	dir := filepath.Join(t.TempDir(), "mine")
 	code, _, text := senkei("lab", "start", "replication", dir)
 	require.Zero(t, code, text)

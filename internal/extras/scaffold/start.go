@@ -297,7 +297,7 @@ var configName = regexp.MustCompile(`(?i)conf|cfg`)
 func (p *startPlan) notes() (notes []string) {
 	notes = p.cgoNotes()
 	if p.config.examples != nil && p.config.texts == nil {
-		notes = append(notes, "EDIT: Senkei did not copy "+p.config.examples[0]+", which may hold a secret, or is no short text.",
+		notes = append(notes, "EDIT: Senkei did not copy "+p.config.examples[0]+", which is private, may hold a secret, or is no short text.",
 			"Write the server's configuration under files: {"+p.config.name+": TEMPLATE}.")
 	}
 	if p.config.examples == nil {
