@@ -34,6 +34,7 @@ type Assembler struct {
 	highestProcess   Process            // highest number of a numbered client
 	provisionalCount int                // count of processes without a number
 	successorCount   int                // how many of those came from allocateSuccessor
+	grants           lockGrants
 
 	// Faults, indexed by their ID.
 	activeFaults  map[int]int  // index in h.Faults
@@ -76,7 +77,7 @@ type Assembler struct {
 func NewAssembler(o Options) *Assembler {
 	return &Assembler{
 		options: o, activeFaults: map[int]int{}, pendingFaults: map[int]Span{}, highestProcess: -1,
-		previewed: map[string]Event{}, times: newTimeConverter(o),
+		previewed: map[string]Event{}, times: newTimeConverter(o), grants: lockGrants{},
 	}
 }
 

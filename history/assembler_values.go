@@ -59,7 +59,7 @@ func (a *Assembler) parseOutput(e *Event, in *Input, invokeLine int) (out Output
 		if err := a.locateResult(e, in); err != nil {
 			return out, Unknown, err
 		}
-		completeRelease(e, in)
+		a.completeLock(e, in)
 		if err := a.checkRepeatedRequest(e, in, invokeLine); err != nil {
 			return out, Unknown, err
 		}
@@ -81,14 +81,6 @@ func (a *Assembler) parseOutput(e *Event, in *Input, invokeLine int) (out Output
 	out.Swapped, out.Revision = in.F == CAS, e.Revision
 	out.Value, err = a.parseResult(e, in)
 	return out, OK, err
-}
-
-// completeRelease gives a release that began with null the owner or token that its ok event e names, as Knossos does.
-// An acquire keeps such a value as its result, because only the model can tell an owner from a token.
-func completeRelease(e *Event, in *Input) {
-	if in.F == Release && in.Value == Absent && !e.Value.isStatusWord() {
-		in.Value = orAbsent(e.Value)
-	}
 }
 
 // checkRepeatedRequest returns an error if the completion e contradicts "in", the request of its invocation.
