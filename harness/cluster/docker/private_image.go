@@ -42,7 +42,7 @@ func (r *recipe) tieToRun(labels map[string]string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		text, held = labelPrivateSteps(text, r.private, labels)
+		text, held = r.labelPrivateSteps(text, labels)
 		if held == "" {
 			return "", nil
 		}
@@ -66,7 +66,7 @@ func (r recipe) dockerfileText() (string, error) {
 //
 // The builder caches an image for each step of each stage, even if the build fails. Those images inherit the labels, and
 // the steps before them stay in the cache.
-func labelPrivateSteps(text string, private []string, labels map[string]string) (labelled, held string) {
+func (r recipe) labelPrivateSteps(text string, labels map[string]string) (labelled, held string) {
 	instruction := "LABEL"
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		instruction += fmt.Sprintf(" %s=%q", key, labels[key])
@@ -80,7 +80,7 @@ func labelPrivateSteps(text string, private []string, labels map[string]string) 
 		}
 
 		// Each later copy needs the labels too, because it may take the file into another stage.
-		held = cmp.Or(held, firstCopied(arguments, private))
+		held = cmp.Or(held, r.firstCopied(arguments))
 		if held != "" {
 			labelled += text[done:start] + instruction + "\n"
 			done = start
@@ -89,30 +89,49 @@ func labelPrivateSteps(text string, private []string, labels map[string]string) 
 	return labelled + text[done:], held
 }
 
-// firstCopied returns the first of the named files of a build context that a COPY or ADD with these arguments may take,
+// firstCopied returns the first of the private files of the build context that a COPY or ADD with these arguments may take,
 // or "". In doubt, it takes them all.
-func firstCopied(arguments string, names []string) string {
+func (r recipe) firstCopied(arguments string) string {
 	if strings.Contains(arguments, "--from=") {
 		return ""
 	}
 	words := strings.Fields(arguments)
 	needsParser := len(words) < 2 || strings.ContainsAny(arguments, "$\"'`#")
 	if needsParser {
-		return names[0]
+		return r.private[0]
 	}
 
 	for _, source := range words[:len(words)-1] {
 		if source == `\` {
 			continue
 		}
-		pattern := cmp.Or(path.Clean("/" + source)[1:], "*")
-		for _, name := range names {
+
+		source = path.Clean("/" + source)[1:]
+		if r.followsLink(source) {
+			return r.private[0]
+		}
+
+		pattern := cmp.Or(source, "*")
+		for _, name := range r.private {
 			if matches, err := patternmatcher.MatchesOrParentMatches(name, []string{pattern}); matches || err != nil {
 				return name
 			}
 		}
 	}
 	return ""
+}
+
+// followsLink reports whether the source of a COPY or ADD names a symbolic link, or leads through one. The builder then
+// copies the link's target.
+func (r recipe) followsLink(source string) bool {
+	for ; source != "."; source = path.Dir(source) {
+		for link := range r.links {
+			if matches, _ := path.Match(source, link); matches { // the builder refuses a bad pattern
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // imageRemovals returns the removals of the private images that pass the filter and the callback. They must run in order,

@@ -19,6 +19,8 @@ import (
 )
 
 func TestOnlyStepsThatMayHoldAPrivateFileAreLabelled(t *testing.T) {
+	r := recipe{private: []string{"certs/node.key"}, links: map[string]string{"conf/tls": "../certs"}}
+
 	// An exclamation mark stands for the labels.
 	for _, marked := range []string{
 		"COPY server /\nCOPY --from=build . /",
@@ -28,10 +30,12 @@ func TestOnlyStepsThatMayHoldAPrivateFileAreLabelled(t *testing.T) {
 		"COPY go.mod .\n!COPY . .\nFROM scratch\n!COPY --from=0 /out /",
 		"# a comment \\\n!add --chown=1 ./certs/ /",
 		"!COPY server \\\n\n  */*.key /",
+		"COPY conf /\n!COPY conf/* /",
+		"!COPY conf/tls/node.key /",
 		"!COPY $FILE /",
 		`!COPY ["certs", "/"]`,
 	} {
-		text, held := labelPrivateSteps(strings.ReplaceAll(marked, "!", ""), []string{"certs/node.key"}, map[string]string{"run": "1"})
+		text, held := r.labelPrivateSteps(strings.ReplaceAll(marked, "!", ""), map[string]string{"run": "1"})
 		require.Equal(t, strings.ReplaceAll(marked, "!", "LABEL run=\"1\"\n"), text)
 		require.Equal(t, strings.Contains(marked, "!"), held != "", marked)
 	}
@@ -75,6 +79,9 @@ func TestAnImageWithAPrivateFileEndsWithItsRun(t *testing.T) {
 
 	require.True(t, lasts(build("FROM scratch\nCOPY Dockerfile /"), idle))
 	require.False(t, lasts(build("FROM scratch\nCOPY . /\nFROM scratch\nCOPY --from=0 /key /"), idle))
+
+	require.NoError(t, os.Symlink(".", filepath.Join(folder, "current")))
+	require.False(t, lasts(build("FROM scratch\nCOPY current/key /"), idle))
 
 	packed := cluster.Process{Binary: r.agent, Pack: []string{folder}}
 	require.False(t, lasts(packed, idle))
