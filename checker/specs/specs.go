@@ -133,6 +133,6 @@ func (s Spec) supports(op history.Op) bool {
 	if s.ID != OwnedMutex.ID || !isLocking {
 		return false
 	}
-	returnsOwner := op.Out.Value != history.Absent && op.Out.Value != "true"
+	returnsOwner := !slices.Contains([]history.Value{history.Absent, "true", `"OK"`, `"ok"`, `":ok"`}, op.Out.Value)
 	return op.Outcome != history.OK || returnsOwner
 }

@@ -25,6 +25,7 @@ func TestACompletionMayNameTheOwnerOfALock(t *testing.T) {
 		"a timeout acts once":  {`acquire nil info nil, release nil ok "ann", release nil ok "bob"`, cli.ExitInvalid},
 		"two names":            {`acquire nil ok "ann", release "ann" ok "bob"`, cli.ExitUsage},
 		"no name":              {`acquire nil ok nil, release nil ok nil`, cli.ExitUsage},
+		"OK is no name":        {`acquire nil ok "OK", release "ann" ok nil`, cli.ExitUsage},
 		"a status is no name":  {`acquire nil ok "ann", release nil ok false`, cli.ExitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,5 +44,26 @@ func TestACompletionMayNameTheOwnerOfALock(t *testing.T) {
 				requireExit(t, 0, "verify", "lock.edn", "lock.cert")
 			}
 		})
+	}
+}
+
+func TestATokenOrAStatusIsNotTakenForAnOwner(t *testing.T) {
+	const events = `{:process 0, :f :acquire, :type :invoke, :value nil}
+		{:process 0, :f :acquire, :type :ok, :value %s}
+		{:process 0, :f :release, :type :invoke, :value %s}
+		{:process 0, :f :release, :type :ok, :value %s}`
+
+	for _, c := range []struct {
+		acquired, asked, released string
+		code                      int
+	}{
+		{`"ann"`, `"ann"`, `nil`, 0},
+		{`"ann"`, `nil`, `"ann"`, 0},
+		{`17`, `"ann"`, `nil`, cli.ExitUsage},
+		{`"granted"`, `"ann"`, `"ann"`, cli.ExitUsage},
+		{`"ann"`, `nil`, `"gave it back"`, cli.ExitUsage},
+	} {
+		file := writeTempFile(t, fmt.Sprintf(events, c.acquired, c.asked, c.released))
+		requireExit(t, c.code, "check", file, "--model=owned-mutex")
 	}
 }

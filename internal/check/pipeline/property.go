@@ -126,6 +126,14 @@ func (p plan) propertyOf(in *Input) (checker.Property, error) {
 	if in.admitErr != nil || p.Property != nil {
 		return p.Property, in.admitErr
 	}
+	if p.spec.ID == specs.OwnedMutex.ID {
+		for _, ops := range in.Ops.ByKey() {
+			if err := checkReturnedOwners(ops); err != nil {
+				return nil, err
+			}
+		}
+	}
+
 	initial := p.Initial
 	if len(initial.Keys) > 0 {
 		var err error
@@ -179,6 +187,30 @@ func admit(m specs.Spec, op *history.Op) error {
 	// The completion may supply what the request lacks, which only Knows can see.
 	if err := m.Admit(op.In); err != nil && !m.Knows(history.History{Ops: []history.Op{*op}}) {
 		return unsupportedOpError{fmt.Errorf("operation %d, %s, does not fit the model %s: %w", op.ID, op, m.ID, err)}
+	}
+	return nil
+}
+
+// checkReturnedOwners returns an error if a process released a mutex under another name than its acquire returned. One of
+// the two values is then likely a token or a status, and taking it for an owner would accuse a correct lock.
+func checkReturnedOwners(ops []history.Op) error {
+	returned := map[history.Process]history.Value{}
+	for _, op := range ops {
+		if op.Outcome == history.Failed {
+			continue
+		}
+		if op.In.F == history.Acquire && op.In.Value == history.Absent {
+			returned[op.Process] = op.Out.Value
+			continue
+		}
+
+		owner := returned[op.Process]
+		delete(returned, op.Process)
+		areBothNamed := owner != history.Absent && op.In.Value != history.Absent
+		if areBothNamed && op.In.Value != owner {
+			return usagef("operation %d, %s: the acquire of that process returned %s, so the owner is unclear; "+
+				"write who asks into the value of each invoke", op.ID, op, owner)
+		}
 	}
 	return nil
 }
