@@ -119,7 +119,20 @@ func (r *run) finish(sys cluster.System) {
 	r.test.Fired = r.injector.Fired()
 	r.test.PartialFaults = r.injector.Partial()
 	r.test.Notes = append(r.test.Notes, r.injector.Unobserved()...)
+	r.noteExitAdvice()
 	r.recordTested()
+}
+
+// noteExitAdvice passes on the runtime's advice if a node has exited. A node may miss a file only after its start, as
+// when it has no readiness check, or loads the file for its first request.
+func (r *run) noteExitAdvice() {
+	adviser, err := cluster.As[traits.ExitAdviser](r.cluster)
+	if err != nil || summarizeExits(r.test) == "" {
+		return
+	}
+	if advice := adviser.ExitAdvice(); advice != "" {
+		r.test.Notes = append(r.test.Notes, advice)
+	}
 }
 
 // releaseCluster removes the cluster, or leaves it running if r.detach is set and the cluster supports that.

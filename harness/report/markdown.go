@@ -165,7 +165,7 @@ func (r Report) reproduction() string {
 		fmt.Fprintf(&out, "\nCopy this program of the store into %s: %s\n", folder, textfmt.EscapeMarkdown(local(path)))
 	}
 	for _, path := range r.Attached {
-		fmt.Fprintf(&out, "\nCopy this file, which the report does not quote, into %s: %s\n",
+		fmt.Fprintf(&out, "\nCopy this file, which is private or unfit to quote, into %s: %s\n",
 			folder, textfmt.EscapeMarkdown(local(path)))
 	}
 	if len(r.Programs) > 0 {

@@ -19,6 +19,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/child"
+	"senkei/internal/harness/traits"
 )
 
 // This file decides how the binaries of this machine get into containers. A daemon on this machine mounts their files
@@ -310,14 +311,28 @@ func (s *sandbox) entrypoint(p cluster.Process) []string {
 	return []string{initPrograms[i], "--", checkout.Absolute(p.Binary)}
 }
 
-// advise adds advice to the error of a first start, if a node has exited and the sandbox may be the reason. Programs have
-// too many ways to report a missing file, so their logs cannot tell. s may be nil.
+var _ traits.ExitAdviser = (*Cluster)(nil)
+
+// ExitAdvice says what to try if a node has exited for lack of a file. It returns "" unless a node starts from one of the
+// user's binaries.
+func (c *Cluster) ExitAdvice() string { return c.sandbox.exitAdvice() }
+
+// exitAdvice applies to any exit: programs have too many ways to report a missing file, so their logs cannot tell. s may
+// be nil.
+func (s *sandbox) exitAdvice() string {
+	if s == nil || !s.hasUserBinaries() {
+		return ""
+	}
+	return fmt.Sprintf("If the node lacked a file in its container, list that under pack, or pass --runtime local. "+
+		"In a container, a binary runs as user %d with HOME=/tmp, sees only some files of this machine, and can create "+
+		"files in {{.Data}} and /tmp. Set search paths such as PYTHONPATH under env.", s.uid)
+}
+
+// advise adds the advice to the error of a first start, if a node has exited.
 func (s *sandbox) advise(err error) error {
-	if s == nil || !s.hasUserBinaries() || !errors.Is(err, cluster.ErrExited) {
+	advice := s.exitAdvice()
+	if advice == "" || !errors.Is(err, cluster.ErrExited) {
 		return err
 	}
-
-	return fmt.Errorf("%w\nIn its container, a binary runs as user %d with HOME=/tmp, and sees only some files of this machine, "+
-		"all read-only. It can create files in {{.Data}} and /tmp. List any file that it lacks under pack, and set search paths "+
-		"such as PYTHONPATH under env. To run it without a container, pass --runtime local", err, s.uid)
+	return fmt.Errorf("%w\n%s", err, advice)
 }

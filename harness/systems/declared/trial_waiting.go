@@ -97,6 +97,9 @@ func (t *Trial) reportExits(ctx context.Context) bool {
 		}
 	}
 	if len(exited) > 0 {
+		if adviser, err := cluster.As[traits.ExitAdviser](t.cluster); err == nil && adviser.ExitAdvice() != "" {
+			t.logf("    %s", adviser.ExitAdvice())
+		}
 		t.reportNoRecovery("%s exited, although nothing stopped it: see its log above. Unless its arguments are wrong",
 			joinNames(exited))
 		t.stopped = true

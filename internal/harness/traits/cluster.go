@@ -50,6 +50,12 @@ type ExitReporter interface {
 	Exited(context.Context, history.NodeID) error
 }
 
+// ExitAdviser is a cluster whose way of running a node may itself make the node exit.
+type ExitAdviser interface {
+	// ExitAdvice returns sentences on what to try after such an exit, or "" if none apply.
+	ExitAdvice() string
+}
+
 // LogTailer is a cluster that can quote the last lines of a node's log.
 type LogTailer interface {
 	Said(ctx context.Context, n history.NodeID, lines int) string

@@ -1,0 +1,40 @@
+package main
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster/docker"
+	"senkei/internal/dev/testlevel"
+)
+
+// Without a readiness check, the cluster has started by the time its node exits.
+func TestANodeThatDiesAfterItsStartGetsAdviceOnFiles(t *testing.T) {
+	testlevel.Slow(t, testlevel.Containers)
+	if err := docker.Available(t.Context()); err != nil {
+		t.Skipf("needs Docker: %v", err)
+	}
+
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("late.yaml", []byte(`
+system: late
+promise: {consistency: linearizable}
+nodes: 1
+ports: {client: 0}
+times: {recover: 2s}
+processes:
+  server: {binary: sh, args: [-c, 'sleep 2; cat /no/settings', '{{.Listen "client"}}']}
+program:
+  run: [sh, -c, 'while read -r line; do echo "{\"is\": \"fail\"}"; done']
+  objects: {register: [read, write]}
+`), 0o644))
+
+	const advice = "under pack, or pass --runtime local"
+	_, stdout, stderr := senkei("system", "check", "late.yaml", "--runtime=docker")
+	require.Contains(t, stdout+stderr, advice)
+
+	_, stdout, stderr = senkei("run", "late.yaml", "--runtime=docker", "--time=4s", "--nemesis=none")
+	require.Contains(t, stdout+stderr, advice)
+}
