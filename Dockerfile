@@ -40,7 +40,7 @@ USER 65534:65534
 ENTRYPOINT ["/senkei-node"]
 
 FROM scratch AS senkei
-# That with bugs is there where a campaign needs it. On other systems than Linux, BIN is bin/linux.
+# senkei-with-bugs exists only if a campaign needs it. On other systems than Linux, BIN is bin/linux.
 ARG BIN=bin
 COPY --from=prebuilt ${BIN}/senkei ${BIN}/senkei-node ${BIN}/senkei-with-bugs* /
 USER 65534:65534

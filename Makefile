@@ -6,12 +6,14 @@ ifneq ($(and $(OLD_GO),$(filter-out help clean,$(MAKECMDGOALS))),)
 $(error $(OLD_GO) is too old: Senkei needs Go $(shell sed -n 's/^go //p' go.mod) or later)
 endif
 
-VERSION  := $(shell git describe --always --dirty 2>/dev/null || echo devel)
-BUILD    := go build -ldflags='-s -w -X main.version=$(VERSION)' -o
-# Says what is built, every five seconds that it goes on, and how long it took.
-ALOUD    := @internal/dev/packaging/with-progress.sh
-# On a Mac and on Windows, containers take executables of their own.
-OTHER    := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go env GOHOSTARCH))
+VERSION := $(shell git describe --always --dirty 2>/dev/null || echo devel)
+BUILD   := go build -ldflags='-s -w -X main.version=$(VERSION)' -o
+
+# $(PROGRESS) NAME COMMAND... runs a build, and prints its name and its elapsed time every five seconds.
+PROGRESS := @internal/dev/packaging/with-progress.sh
+
+# On a Mac and on Windows, containers need executables for Linux, which get this suffix. It is empty on Linux.
+CROSS := $(if $(filter-out linux,$(shell go env GOHOSTOS)),-linux-$(shell go env GOHOSTARCH))
 
 # Every target compiles with the same flags, and senkei passes them on to its own builds, so all share one build cache.
 # The executables are stripped, so debug information would be compiled in vain.
@@ -75,34 +77,34 @@ sim: build ## simulate a cluster for each seed (SEEDS=1-10000 PROFILE=swarm BUG=
 .PHONY: build install image image-farm image-go clean
 
 build: ## build bin/senkei, bin/senkei-node and bin/senkei-agent, all static
-	$(ALOUD) "bin/senkei, bin/senkei-node and bin/senkei-agent" $(BUILD) bin/ ./cmd/...
-	$(if $(OTHER),$(ALOUD) bin/senkei-node$(OTHER) env GOOS=linux $(BUILD) bin/senkei-node$(OTHER) ./cmd/senkei-node)
-	$(if $(OTHER),$(ALOUD) bin/senkei-agent$(OTHER) env GOOS=linux $(BUILD) bin/senkei-agent$(OTHER) ./cmd/senkei-agent)
+	$(PROGRESS) "bin/senkei, bin/senkei-node and bin/senkei-agent" $(BUILD) bin/ ./cmd/...
+	$(if $(CROSS),$(PROGRESS) bin/senkei-node$(CROSS) env GOOS=linux $(BUILD) bin/senkei-node$(CROSS) ./cmd/senkei-node)
+	$(if $(CROSS),$(PROGRESS) bin/senkei-agent$(CROSS) env GOOS=linux $(BUILD) bin/senkei-agent$(CROSS) ./cmd/senkei-agent)
 
 PREFIX ?= /usr/local
 # Some shells pass PREFIX=~/.local as it is.
 INSTALLED = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
 
 install: ## install senkei with completions, man pages and licences (PREFIX=/usr/local DESTDIR=)
-	$(ALOUD) "senkei with its completions and man pages" \
+	$(PROGRESS) "senkei with its completions and man pages" \
 		go run ./internal/dev/install --version $(VERSION) --prefix "$(INSTALLED)"
 	@echo "Installed $(INSTALLED)/bin/senkei"
 
 image: build ## build the images senkei/node and senkei/agent
-	$(ALOUD) "the image senkei/node" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(OTHER) --target node -t senkei/node .
-	$(ALOUD) "the image senkei/agent" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(OTHER) --target agent -t senkei/agent .
+	$(PROGRESS) "the image senkei/node" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target node -t senkei/node .
+	$(PROGRESS) "the image senkei/agent" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target agent -t senkei/agent .
 
 CAMPAIGN ?=
-image-farm: build ## build the image senkei/senkei for pods (CAMPAIGN=FILE puts its bugs in)
-	$(if $(OTHER),$(ALOUD) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
-	$(if $(CAMPAIGN),$(ALOUD) "a senkei with the bugs of $(CAMPAIGN)" bin/senkei campaign prepare $(CAMPAIGN) $(if $(OTHER),--linux -o bin/linux))
-	$(ALOUD) "the image senkei/senkei" env DOCKER_BUILDKIT=0 docker build -q $(if $(OTHER),--build-arg BIN=bin/linux) --target senkei -t senkei/senkei .
+image-farm: build ## build the image senkei/senkei for pods (CAMPAIGN=FILE adds the built-in bugs that it names)
+	$(if $(CROSS),$(PROGRESS) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
+	$(if $(CAMPAIGN),$(PROGRESS) "a senkei with the bugs of $(CAMPAIGN)" bin/senkei campaign prepare $(CAMPAIGN) $(if $(CROSS),--linux -o bin/linux))
+	$(PROGRESS) "the image senkei/senkei" env DOCKER_BUILDKIT=0 docker build -q $(if $(CROSS),--build-arg BIN=bin/linux) --target senkei -t senkei/senkei .
 
 GO_IMAGE ?= golang:$(patsubst go%,%,$(shell go env GOVERSION))
 image-go: build ## build the image senkei/go, which simulates Go stores without privileges (GO_IMAGE=golang:VERSION)
-	$(if $(OTHER),$(ALOUD) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
-	$(ALOUD) "the image senkei/go" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(OTHER) \
-		$(if $(OTHER),--build-arg BIN=bin/linux) --build-arg GO_IMAGE=$(GO_IMAGE) --target go -t senkei/go .
+	$(if $(CROSS),$(PROGRESS) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
+	$(PROGRESS) "the image senkei/go" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) \
+		$(if $(CROSS),--build-arg BIN=bin/linux) --build-arg GO_IMAGE=$(GO_IMAGE) --target go -t senkei/go .
 
 clean: ## remove what was built; recorded runs stay
 	rm -rf bin
@@ -110,8 +112,8 @@ clean: ## remove what was built; recorded runs stay
 ##@ Learn Raft
 .PHONY: play exercises explore
 
-play: ## write bin/senkei-play.html, Raft to watch and to break, which opens from the disk (BUG=)
-	$(ALOUD) bin/senkei-play.html go run ./harness/play/write bin/senkei-play.html $(BUG)
+play: ## write bin/senkei-play.html, a page on which you can watch a Raft cluster and break it (BUG=)
+	$(PROGRESS) bin/senkei-play.html go run ./harness/play/write bin/senkei-play.html $(BUG)
 	@echo "Open it in a browser, and press Space."
 
 exercises: build ## the course's three exercises, each with what must be observed

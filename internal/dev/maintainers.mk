@@ -40,7 +40,7 @@ release-check: ## what .ci/run leaves out: other platforms and Go releases, pack
 
 PLATFORMS ?=
 package: ## write packages for Linux, macOS and Windows into dist/ (PLATFORMS=linux/amd64,darwin/arm64)
-	$(ALOUD) "the packages in dist/" go run -C internal/dev/packaging . \
+	$(PROGRESS) "the packages in dist/" go run -C internal/dev/packaging . \
 		--root ../../.. --version $(VERSION) --to ../../../dist $(if $(PLATFORMS),--platforms $(PLATFORMS))
 
 ##@ For maintainers: longer tests
@@ -77,9 +77,9 @@ test-arm64: ## the simulation on Debian's kernels for Arm, in an emulator (KERNE
 
 # The reference node, a store that is linked statically, and one that needs the libraries of its system,
 # whose redis-server must be installed.
-test-faults: build ## inject each fault on each runtime, see it, heal it, and see that, for three stores
-	$(ALOUD) bin/etcd go build -C internal/dev/bench -o "$(CURDIR)/bin/etcd" go.etcd.io/etcd/server/v3
-	$(ALOUD) bin/next/senkei-node go build -ldflags='-s -w -X main.version=next' -o bin/next/ ./cmd/senkei-node
+test-faults: build ## inject, confirm and heal each fault on each runtime, for three stores
+	$(PROGRESS) bin/etcd go build -C internal/dev/bench -o "$(CURDIR)/bin/etcd" go.etcd.io/etcd/server/v3
+	$(PROGRESS) bin/next/senkei-node go build -ldflags='-s -w -X main.version=next' -o bin/next/ ./cmd/senkei-node
 	@failed=0; for system in "node --upgrade node=bin/next/senkei-node" "etcd --binary etcd=bin/etcd" "redis-sentinel --pack"; do \
 		bin/senkei faults try $$system || failed=1; done; exit $$failed
 
@@ -88,7 +88,7 @@ test-images: build ## start foreign stores from images like the official ones, a
 	harness/systems/declared/images/try.sh
 	examples/systems/compose/try.sh
 	examples/systems/running/try.sh
-	GOBIN="$(CURDIR)/bin" $(ALOUD) bin/versitygw go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+	GOBIN="$(CURDIR)/bin" $(PROGRESS) bin/versitygw go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
 	PATH="$(CURDIR)/bin:$$PATH" go test -count=1 -run Versity ./examples/systems/s3
 
 test-crashes: ## kill Senkei at 20 moments of a storm, heal, and look for what is left
@@ -109,7 +109,7 @@ LOAD ?= :
 TRIAL := harness/campaign/kubernetes/testdata
 TRIALS ?= TestOnARealCluster|TestLiveRunsInPods|TestWhatPodsCost
 test-kubernetes: CAMPAIGN = $(TRIAL)/trial.yaml
-test-kubernetes: image-farm ## run a campaign with accidents on a real cluster (KUBECONFIG LOAD)
+test-kubernetes: image-farm ## run a campaign whose pods fail, on a real cluster (KUBECONFIG LOAD)
 	go build -ldflags='-s -w' -o $(TRIAL)/accident/accident ./$(TRIAL)/accident
 	DOCKER_BUILDKIT=0 docker build -q -t senkei/accident $(TRIAL)/accident && rm $(TRIAL)/accident/accident
 	for image in senkei accident; do $(LOAD) senkei/$$image || exit 1; done
@@ -133,7 +133,7 @@ bench: ## run the benchmarks
 bench-node: build bin/senkei-bench ## measure the node beside etcd (BENCH=flags)
 	bin/senkei-bench node $(BENCH)
 
-bench-failover: build bin/senkei-bench ## kill leaders of both and time the next write (BENCH=flags)
+bench-failover: build bin/senkei-bench ## kill leaders of the node and of etcd, and time the next write (BENCH=flags)
 	bin/senkei-bench failover $(BENCH)
 
 bench-memory: build bin/senkei-bench ## watch memory and disk of a node over a million puts (BENCH=flags)
@@ -158,7 +158,7 @@ bench-power: build ## count the bugs that the main test finds on Docker, beside 
 	go run ./internal/dev/power $(BENCH)
 
 bin/senkei-bench: FORCE
-	$(ALOUD) $@ go build -C internal/dev/bench -o "$(CURDIR)/$@" .
+	$(PROGRESS) $@ go build -C internal/dev/bench -o "$(CURDIR)/$@" .
 
 .PHONY: FORCE
 FORCE:
