@@ -27,7 +27,9 @@ import (
 func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	later := buildWithNotes(t)
-	for says, commit := range map[string]string{"from release 1": "0ade458", "from release 6": "ac84d271", "from this version": ""} {
+	for says, commit := range map[string]string{
+		"from release 1": "0ade458", "from release 6": "ac84d271", "from release 7": "1079166e", "from this version": "",
+	} {
 		t.Run(says, func(t *testing.T) {
 			older := current(t)
 			if commit != "" {
