@@ -63,6 +63,10 @@ func TestContainersSeeWhatTheySeeUnderCompose(t *testing.T) {
 		got, err := os.ReadFile(filepath.Join(store, "latest", "nodes", service+".log"))
 		require.NoError(t, err)
 		require.Contains(t, want, "variable BASE_VERSION=2")
+
+		// The context has a private file. So Senkei builds from a labelled copy of the Dockerfile, which one more line
+		// of .dockerignore keeps out of the image.
+		want = strings.Replace(want, `"seed/ignored\n"`, `"seed/ignored\n\n.senkei.Dockerfile\n"`, 1)
 		require.Equal(t, want, string(got), service)
 	}
 }

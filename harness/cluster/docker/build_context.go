@@ -22,7 +22,7 @@ import (
 // recipe. The code in image.go then builds an image from that recipe.
 
 // inlineDockerfile is the name under which a copy of the Dockerfile is added to the build context, if the original
-// lies outside the context or is excluded by .dockerignore.
+// lies outside the context, is excluded by .dockerignore, or needs the labels of a run.
 const inlineDockerfile = ".senkei.Dockerfile"
 
 // buildRecipe returns a recipe that builds a Dockerfile. The build context is the folder b.Context, without the files
@@ -132,8 +132,7 @@ func readDockerignore(b services.Build) (*patternmatcher.PatternMatcher, error) 
 	return patternmatcher.New(patterns)
 }
 
-// writeBuildEntries writes the parts of a recipe other than regular files: folders, symbolic links and the copy
-// of the Dockerfile.
+// writeBuildEntries writes the recipe's folders and symbolic links.
 func (r recipe) writeBuildEntries(tw *tar.Writer) error {
 	for _, dir := range slices.Sorted(maps.Keys(r.dirs)) {
 		mode, err := r.mode(r.dirs[dir])
@@ -150,8 +149,28 @@ func (r recipe) writeBuildEntries(tw *tar.Writer) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// writeInlineDockerfile writes the copy of the Dockerfile, if the recipe has one. It must come last in the archive,
+// because it replaces .dockerignore: the daemon hides the copy from a "COPY ." only if that file lists it.
+func (r recipe) writeInlineDockerfile(tw *tar.Writer) error {
 	if r.dockerfile != inlineDockerfile {
 		return nil
+	}
+
+	const ignoreFile = ".dockerignore"
+	patterns := []byte(ignoreFile) // if the context has none, ours hides itself too
+	if path, exists := r.files[ignoreFile]; exists {
+		var err error
+		if patterns, err = os.ReadFile(path); err != nil {
+			return err
+		}
+	}
+	patterns = append(patterns, "\n"+inlineDockerfile+"\n"...)
+
+	if err := writeEntry(tw, &tar.Header{Name: ignoreFile, Mode: 0o644}, patterns); err != nil {
+		return err
 	}
 	return writeEntry(tw, &tar.Header{Name: inlineDockerfile, Mode: 0o644}, []byte(r.inline))
 }

@@ -227,6 +227,9 @@ func (r recipe) writeFiles(w io.Writer) error {
 			return err
 		}
 	}
+	if err := r.writeInlineDockerfile(tw); err != nil {
+		return err
+	}
 	return tw.Close()
 }
 
