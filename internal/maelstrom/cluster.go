@@ -186,13 +186,21 @@ func (c *pipeCluster) processTable(after time.Time) (processes.Table, error) {
 	return table, err
 }
 
+// journalOrigin returns the time on the journal's clock at which the history's clock read zero.
+//
+// The difference between a reading of each clock would be off by the time between the readings. Even microseconds can
+// move a reply past the end of its operation, and so out of the violation's diagram.
+func (c *pipeCluster) journalOrigin() time.Duration {
+	return c.Epoch().Sub(c.network.Epoch())
+}
+
 // Close kills the nodes, and finishes writing the run's files. If a node failed during the run, Close returns
 // that failure, so that the run is not reported as valid.
 func (c *pipeCluster) Close() error {
 	c.Shell.Close()
 	summary := record{
 		Settings: c.run.settings, Messages: c.network.Stats(), Processes: c.processes,
-		JournalOrigin: c.network.Now() - c.Now(),
+		JournalOrigin: c.journalOrigin(),
 	}
 	var children []*local.Child
 	for _, n := range c.nodes {

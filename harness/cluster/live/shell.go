@@ -85,6 +85,9 @@ func New(sys cluster.System, object history.Object, addrs map[history.NodeID]Add
 // Now returns the time since the first call of Now.
 func (s *Shell) Now() time.Duration { return time.Since(s.began()) }
 
+// Epoch returns the moment at which [Shell.Now] read zero. It starts the clock if Now has not been called yet.
+func (s *Shell) Epoch() time.Time { return s.began() }
+
 // Invoke hands the operation to the worker of process p. It panics if n is not a node of the cluster, or if p still has
 // an open operation.
 func (s *Shell) Invoke(p history.Process, n history.NodeID, in history.Input) {

@@ -91,6 +91,9 @@ func New(o Options) *Network {
 // Now returns the time since the network was made. The journal uses this clock.
 func (n *Network) Now() time.Duration { return time.Since(n.started) }
 
+// Epoch returns the moment at which [Network.Now] read zero.
+func (n *Network) Epoch() time.Time { return n.started }
+
 // Close stops all deliveries, and flushes the journal.
 //
 // Close waits for writes to the nodes' standard input to finish, and such a write blocks if the node is not
