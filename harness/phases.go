@@ -10,6 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -22,9 +23,6 @@ const phaseDriving = "driving"
 
 // unparsedTimeout is how long the first phase lasts at least, if none of the store's answers can be understood.
 const unparsedTimeout = 2 * time.Second
-
-// firstAnswerTimeout is how long the first phase lasts at least, if no client program has answered yet.
-const firstAnswerTimeout = time.Minute
 
 // degradedTimeout replaces the time to recover if a node is down. The run cannot pass then, but the other nodes may
 // still show a lost write.
@@ -111,7 +109,7 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 
 	// A client program's first answer is part of its start, which may take longer than the store's recovery.
 	if err == nil && replies.areProgramsSilent() && !r.test.traits().SimulatesPrograms() {
-		err = r.drive(ctx, phaseDriving, firstAnswerTimeout, over)
+		err = r.drive(ctx, phaseDriving, traits.ProgramStartTimeout, over)
 	}
 	if err == nil && replies.areProgramsSilent() && !r.nodesHaveExited() {
 		r.noteSymptom("the client program answered nothing in time, so Senkei kept killing and replacing it; " +

@@ -14,6 +14,7 @@ import (
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/recovery"
 	"senkei/internal/harness/runcheck"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -229,7 +230,7 @@ func availability(kinds nemesis.Table) RunProperty {
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.owesNoKindOfFault(),
-			Applied: applied, Within: r.Test.RecoveryTime(),
+			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
 			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}

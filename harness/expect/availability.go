@@ -42,6 +42,9 @@ type Availability struct {
 	ClientsEnd time.Duration
 	// OneFaultSuffices accepts faults that met no operation, if another fault met one.
 	OneFaultSuffices bool
+	// ProgramStartTimeout is how long client programs may take for their first answer, before their silence counts as
+	// a gap in service.
+	ProgramStartTimeout time.Duration
 }
 
 // writeWithoutQuorum is the kind of the only violation of [Availability].
@@ -205,9 +208,21 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 
 	// Until a client program first answers in time, it may still be starting, which is no outage of the store.
 	if firstSilent <= firstAnswered && firstAnswered < end {
-		s.ended.markUnobserved(0, firstAnswered)
+		s.ended.markUnobserved(0, min(firstAnswered, a.programStartDeadline()))
 	}
 	return s
+}
+
+// programStartDeadline returns the time after which the silence of client programs no longer counts as their start.
+//
+// A replay of recorded operations injects its faults without waiting for a first answer. From its first fault on, the
+// silence may be a hang that the fault caused.
+func (a Availability) programStartDeadline() time.Duration {
+	deadline := a.ProgramStartTimeout
+	for _, step := range a.Applied {
+		deadline = min(deadline, step.Start())
+	}
+	return deadline
 }
 
 // clientsEnd returns the time until which the clients kept writing. That is the end of the last period, unless the run

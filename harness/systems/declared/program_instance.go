@@ -10,17 +10,14 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // This file exchanges lines with a running client program, wherever it runs, and says who is to blame if no answer
 // comes.
 
-const (
-	// programStartTimeout is how long a client program may take to begin reading its input, and again for its first answer.
-	programStartTimeout = time.Minute
-	// programPollInterval is the interval for polling whether the program has begun to read.
-	programPollInterval = 5 * time.Millisecond
-)
+// programPollInterval is the interval for polling whether the program has begun to read.
+const programPollInterval = 5 * time.Millisecond
 
 // programInstance is a running client program.
 type programInstance struct {
@@ -73,8 +70,8 @@ func (p *programInstance) forwardLines() {
 // waitUntilReading waits until the program has begun to read its input.
 func (p *programInstance) waitUntilReading(ctx context.Context) error {
 	for began := time.Now(); !p.process.IsReading(); {
-		if time.Since(began) > programStartTimeout {
-			return fmt.Errorf("the client program has read nothing for %v", programStartTimeout)
+		if time.Since(began) > traits.ProgramStartTimeout {
+			return fmt.Errorf("the client program has read nothing for %v", traits.ProgramStartTimeout)
 		}
 		select {
 		case message, ok := <-p.answers:

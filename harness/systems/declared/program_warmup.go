@@ -4,13 +4,15 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"senkei/internal/harness/traits"
 )
 
 // warmingPrograms holds client programs of one node whose first answer is overdue. Its zero value is empty.
 //
 // A program's first answer is part of its start: it may have to load classes, or to connect. If it were killed for being
-// late, its replacement would be just as late. So it gets [programStartTimeout] for that answer, and then replaces the
-// next program that times out. The outcome of its first operation stays unknown.
+// late, its replacement would be just as late. So it gets [traits.ProgramStartTimeout] for that answer, and then
+// replaces the next program that times out. The outcome of its first operation stays unknown.
 //
 // No client waits for such a program, because a fault may have swallowed its request. The client would then stay idle
 // long after the fault, and a healthy store would seem to serve nobody.
@@ -28,7 +30,7 @@ func (w *warmingPrograms) add(p *programInstance, limit int) bool {
 	}
 
 	w.programs = append(w.programs, p)
-	time.AfterFunc(programStartTimeout, func() { w.expire(p) })
+	time.AfterFunc(traits.ProgramStartTimeout, func() { w.expire(p) })
 	return true
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/traits"
 )
 
 // lateScript holds back its first line until the file "late" has that line. It answers further questions at once.
@@ -102,5 +103,5 @@ while read -r line; do echo '{"is": "ok"}'; done`, Options{})
 		defer cancel()
 		answer, err := s.askProgram(ctx, cluster.Node{ID: "n1"}, "ready")
 		return err == nil && answer.serverError == ""
-	}, 2*programStartTimeout, time.Millisecond)
+	}, 2*traits.ProgramStartTimeout, time.Millisecond)
 }

@@ -143,9 +143,9 @@ func (t *Trial) tryFirstChange(ctx context.Context, at cluster.Node) error {
 	began := time.Now()
 	err := t.tryChange(ctx, at)
 	if _, isSilent := errors.AsType[programSilence](err); isSilent && !t.reportExits(ctx) {
-		t.logTo(t.out, fmt.Sprintf("  waiting up to %v for the client program's first answer", programStartTimeout))
+		t.logTo(t.out, fmt.Sprintf("  waiting up to %v for the client program's first answer", traits.ProgramStartTimeout))
 		began = time.Now()
-		err = t.tryChangeWithin(ctx, at, programStartTimeout)
+		err = t.tryChangeWithin(ctx, at, traits.ProgramStartTimeout)
 	}
 
 	if _, isSilent := errors.AsType[programSilence](err); !isSilent {

@@ -1,6 +1,14 @@
 package traits
 
-import "senkei/history"
+import (
+	"time"
+
+	"senkei/history"
+)
+
+// ProgramStartTimeout is how long a system's client program may take to begin reading its input, and again for its first
+// answer.
+const ProgramStartTimeout = time.Minute
 
 // VersionWarner is a system whose programs may ignore some of their settings, because of their versions.
 type VersionWarner interface{ VersionWarnings() []string }
