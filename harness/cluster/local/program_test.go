@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -88,8 +89,12 @@ func TestFaultsReachAllProgramsAndChildren(t *testing.T) {
 }
 
 func TestAProgramThatExitsOnItsOwnIsNamed(t *testing.T) {
-	c := startWithSidecar(t, "sleep 1; echo what a pity; exit 3")
+	// The sidecar waits for a file, because an exit during the start would fail the start.
+	started := filepath.Join(t.TempDir(), "started")
+	c := startWithSidecar(t, fmt.Sprintf("until [ -e %q ]; do sleep 0.01; done; echo what a pity; exit 3", started))
+	require.NoError(t, os.WriteFile(started, nil, 0o644))
 	<-c.nodes["n1"].programs[1].current.done
+
 	golden.Says(t, c.Kill(t.Context(), "n1"))
 	require.NoError(t, invoke(t, c, "n1", history.Input{F: history.Read}), "what runs is left alone")
 	golden.Says(t, c.Close())
