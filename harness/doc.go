@@ -8,4 +8,6 @@
 //
 // The package depends on no concrete system, runtime or workload. The caller supplies them as [Parts], as
 // cmd/senkei and package storetest do.
+//
+// The files whose names begin with run_ take a cluster through a test, and those with judge_ check its record.
 package harness

@@ -11,7 +11,7 @@ import (
 )
 
 // This file takes the user's workload program through the phases of a run, and records its checks and those of client
-// programs. program_check.go judges that record.
+// programs. judge_program_check.go judges that record.
 
 const (
 	// programPollInterval is the time between two looks at the programs' checks. They fall together with the updates of

@@ -15,7 +15,7 @@ import (
 	"senkei/internal/harness/traits"
 )
 
-// This file asks the replicas for their index and hash during a run. replica_check.go judges the answers.
+// This file asks the replicas for their index and hash during a run. judge_replica_check.go judges the answers.
 
 const (
 	// sampleEvery and samplePauseMax bound the pause between two rounds of samples.
