@@ -21,6 +21,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/internal/base/errmark"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -267,7 +268,7 @@ func TestRefusingAfterRestartIsInvalid(t *testing.T) {
 func TestHangingAfterRestartIsInvalid(t *testing.T) {
 	for _, cause := range []error{cluster.ErrExited, cluster.ErrSilent} {
 		f := newFake()
-		f.silent, f.dies, f.restarting = true, true, fmt.Errorf("no answer%.0w", cause)
+		f.silent, f.dies, f.restarting = true, true, errmark.Mark(errors.New("no answer"), cause)
 		if cause == cluster.ErrExited {
 			f.closing = cluster.ExitError{Node: "n1", Text: "n1 exited on its own: exit status 1"}
 		}

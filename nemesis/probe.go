@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 )
 
 // This file confirms that faults really take effect, and really end. A probe observes the cluster independently of
@@ -208,9 +209,7 @@ func probeAll[T any](all []T, want string, look func(T) (saw string, wanted bool
 		}
 	}
 	if len(wrong) > 0 {
-		// The format verb %.0w wraps ErrProbeMismatch but prints none of its text, which would only repeat
-		// the message.
-		return joinTruncated(seen), fmt.Errorf("wanted %s: %s%.0w", want, joinTruncated(wrong), ErrProbeMismatch)
+		return joinTruncated(seen), errmark.Mark(fmt.Errorf("wanted %s: %s", want, joinTruncated(wrong)), ErrProbeMismatch)
 	}
 	return joinTruncated(seen), nil
 }

@@ -1,15 +1,16 @@
 package cluster
 
 import (
-	"fmt"
+	"errors"
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/errmark"
 )
 
 // ErrHeldBack means that [Killer.Restart] has not started a node, because a role that it needs stayed out of its reach;
 // see [Role.After]. It wraps [ErrSilent], since the node is as little to blame as one that waits for its peers.
-var ErrHeldBack = fmt.Errorf("it was not started%.0w", ErrSilent)
+var ErrHeldBack = errmark.Mark(errors.New("it was not started"), ErrSilent)
 
 // HeldStart is a restart that was disturbed because the node could not reach a role that it needs. The node was down
 // from From to To on the run's clock, although its own fault had ended.

@@ -22,8 +22,8 @@ import (
 	"github.com/docker/docker/client"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/internal/errmark"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/base/errmark"
 	"senkei/internal/harness/compose/services"
 )
 

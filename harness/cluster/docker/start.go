@@ -10,11 +10,11 @@ import (
 	"github.com/docker/docker/api/types/network"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/internal/errmark"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/base/errmark"
 )
 
 // This file starts a cluster. A system is described either by a cluster.Launch (see launch.go) or by a

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/internal/errmark"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/base/logline"
 	"senkei/internal/harness/traits"
 )

@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/harness/traits"
 )
 
@@ -154,15 +155,15 @@ func (p *programInstance) silenceError(timeout error) error {
 	switch cause {
 	case StoreIsSilent:
 		// To the store, this is the crash of a client, which some stores do not survive.
-		return fmt.Errorf("the store did not answer in time, so Senkei killed the client program%.0w", timeout)
+		return errmark.Mark(errors.New("the store did not answer in time, so Senkei killed the client program"), timeout)
 	case ProgramHangs:
-		return programFailure{fmt.Errorf("the client program hung without asking the store%s%.0w", place, timeout)}
+		return programFailure{errmark.Mark(fmt.Errorf("the client program hung without asking the store%s", place), timeout)}
 	}
 
 	if p.mayBeWarmingUp(timeout) {
 		place = ", at its first question"
 	}
-	return programSilence{fmt.Errorf("the client program did not answer in time%s%.0w", place, timeout)}
+	return programSilence{errmark.Mark(fmt.Errorf("the client program did not answer in time%s", place), timeout)}
 }
 
 // kill kills the program and waits for it. It is idempotent. The result is that of [ProgramProcess.Kill].

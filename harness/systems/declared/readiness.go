@@ -15,6 +15,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/base/textfmt"
 )
 
@@ -154,12 +155,12 @@ func (c readinessCheck) explainSilence(err error, served bool) error {
 	case isNetwork && failed.Op == "dial":
 		err = failed.Err
 		if failed.Timeout() || errors.Is(err, context.Canceled) {
-			err = fmt.Errorf("%w%.0w", err, errDialCutShort)
+			err = errmark.Mark(err, errDialCutShort)
 		}
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF):
 		// A proxy, such as Docker's, accepts a connection to a dead port and then closes it. Which of these errors
 		// results is a matter of timing.
-		err = fmt.Errorf("the connection was closed%.0w", err)
+		err = errmark.Mark(errors.New("the connection was closed"), err)
 	default:
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/harness/traits"
 )
 
@@ -80,7 +81,7 @@ func (s *System) parseReplicaState(a response, scope asking) (state cluster.Repl
 	declined := rule != nil && rule.Is.text != "" && rule.Is.text != "ok"
 	switch {
 	case declined && !a.isOutage():
-		return state, fmt.Errorf("%w: %s%.0w", errNotComparable, summarize(a), errors.ErrUnsupported)
+		return state, errmark.Mark(fmt.Errorf("%w: %s", errNotComparable, summarize(a)), errors.ErrUnsupported)
 	case declined:
 		return state, fmt.Errorf("%w: %s", errNotComparable, summarize(a))
 	case rule == nil || a.serverError != "" || a.status >= 300:

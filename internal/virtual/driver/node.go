@@ -17,6 +17,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 	"senkei/internal/virtual/world"
@@ -124,7 +125,7 @@ func (n *node) exitError(context.Context) error {
 	for _, p := range n.programs {
 		if !p.running() {
 			log := live.FormatLogTail(n.lastLines(live.LogTailLines))
-			return fmt.Errorf("%s; %s%.0w", p.exitStatus("exited"), log, cluster.ErrExited)
+			return errmark.Mark(fmt.Errorf("%s; %s", p.exitStatus("exited"), log), cluster.ErrExited)
 		}
 	}
 	return nil

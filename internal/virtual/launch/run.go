@@ -18,6 +18,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/child"
+	"senkei/internal/base/errmark"
 	"senkei/internal/base/redact"
 	"senkei/internal/check/nodedata"
 	"senkei/internal/run/experiment"
@@ -104,10 +105,10 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	ended, err := completeTest(t, outcome.Outcome, dir)
 	switch {
 	case outcome.DiskFull && strings.HasPrefix(string(dir), b.runsDir.Path):
-		return Record{}, fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR%.0w",
-			filepath.Dir(b.runsDir.Path), syscall.ENOSPC, harness.ErrDiskFull)
+		return Record{}, errmark.Mark(fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR",
+			filepath.Dir(b.runsDir.Path), syscall.ENOSPC), harness.ErrDiskFull)
 	case outcome.DiskFull:
-		return Record{}, fmt.Errorf("%s%.0w", outcome.Err, harness.ErrDiskFull)
+		return Record{}, errmark.Mark(errors.New(outcome.Err), harness.ErrDiskFull)
 	case outcome.Err != "" && ended.Unsupported == "":
 		return Record{}, errors.New(outcome.Err)
 	case ctx.Err() != nil && err != nil:

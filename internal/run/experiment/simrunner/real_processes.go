@@ -9,6 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/base/child"
+	"senkei/internal/base/errmark"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
@@ -45,12 +46,12 @@ func (s *Runner) buildReal(ctx context.Context, t harness.Test, occasion string)
 
 	// Real nodes would open and dial the ports that their code fixes, and the user's own cluster may be listening there.
 	if port := s.fixedPort.Load(); port != 0 {
-		return fmt.Errorf("the store would listen on port %d of this machine, which Senkei did not assign. "+
-			"To run it all the same, use --runtime local%.0w", port, errNotIsolated)
+		return errmark.Mark(fmt.Errorf("the store would listen on port %d of this machine, which Senkei did not assign. "+
+			"To run it all the same, use --runtime local", port), errNotIsolated)
 	}
 	if cluster.SharesLocalhost(s.system.Unconfigured(harness.Virtual)) {
-		return fmt.Errorf("the nodes may use fixed ports of this machine. To run them all the same, use --runtime local%.0w",
-			errNotIsolated)
+		err := errors.New("the nodes may use fixed ports of this machine. To run them all the same, use --runtime local")
+		return errmark.Mark(err, errNotIsolated)
 	}
 
 	s.Progress(occasion + " Trying the same on real processes.")
