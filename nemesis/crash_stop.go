@@ -21,7 +21,7 @@ import (
 //   - No fault may restart a node, or aim at what a disk keeps for a restart.
 //   - A cluster does not both lose nodes and remove members, because together they could take its majority for good.
 //
-// [BindCrashStop] enforces the budget. crash_stop_plan.go only keeps drawn schedules within it.
+// [BindCrashStop] enforces the budget. plan_crash_stop.go only keeps drawn schedules within it.
 
 // ErrBeyondCrashStop means that a store with the promise crash-stop need not survive a fault.
 var ErrBeyondCrashStop = errors.New("the store promises only crash-stop")
