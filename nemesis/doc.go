@@ -21,6 +21,9 @@
 // Planning and binding are pure. The package reads no clock and starts nothing: the harness decides when a
 // step is due.
 //
+// The files fault_*.go define the kinds of fault, plan*.go generate schedules, scene_*.go define the scenes, and
+// draft*.go read handwritten schedules.
+//
 // To add a kind of fault, implement [Fault] in a new file, call [Describe] there, and add the result to
 // [Kinds].
 package nemesis

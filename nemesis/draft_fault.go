@@ -116,7 +116,7 @@ func (f *scheduleFile) wipe(t Targets) Fault {
 }
 
 // adjustWipe chooses the kind of a step that wipes its targets. If they are down for a time, the step is a kill, and the
-// wipe follows it; see [draft.sequel].
+// wipe follows it; see [draft.followUp].
 func (d *draft) adjustWipe() {
 	kind := d.file.wipe(Targets{}).Kind()
 	isEmptyDisk := d.trouble() == cluster.DiskEmpty && !d.has("files")

@@ -63,9 +63,9 @@ func (f *scheduleFile) resolve() Schedule {
 				step = turns.add(o, step, number)
 			}
 			step.BeginBefore = d.deadline(step)
-			if sequel, ok := d.sequel(step, number); ok {
-				sequel.Written = d.number
-				s = append(s, sequel)
+			if followUp, ok := d.followUp(step, number); ok {
+				followUp.Written = d.number
+				s = append(s, followUp)
 			}
 			if isClockJump(step.Fault) {
 				step.For = 0
@@ -92,7 +92,7 @@ func (f *scheduleFile) unroll() []*occurrence {
 		if !isTimed || !d.timed || d.Fault == nil && !d.heals {
 			continue
 		}
-		rng := d.dice()
+		rng := d.newRand()
 		at -= drawUpTo(rng, d.atSpread)
 		for turn := 0; at < min(f.Duration, cmp.Or(d.BeginBefore, timeMax)) && (turn == 0 || d.Again(turn)); turn++ {
 			if len(all) >= occurrencesMax {
@@ -414,7 +414,7 @@ func (d *draft) triggeredStep() Step {
 	if d.isRandom() && d.Times > 1 {
 		d.fail(d.node, "a step that waits for events draws its count, its duration and its fault only once: write a step for each time")
 	}
-	rng := d.dice()
+	rng := d.newRand()
 	d = d.drawVariants(rng)[0]
 	step := d.Step
 	step.For -= drawUpTo(rng, d.forSpread)
@@ -438,9 +438,9 @@ func isClockJump(f Fault) bool {
 	return ok && clock.Damage().Momentary
 }
 
-// sequel returns the step that must follow one of d's plain steps, which has the given number: a clock jumps back, or a
+// followUp returns the step that must follow one of d's plain steps, which has the given number: a clock jumps back, or a
 // killed node loses its data. A step that lasts to the end of the run has none.
-func (d *draft) sequel(s Step, number int) (Step, bool) {
+func (d *draft) followUp(s Step, number int) (Step, bool) {
 	same := Targets{Spec: SameAs(number)}
 	next := Step{Times: s.Times, Every: s.Every}
 	switch {

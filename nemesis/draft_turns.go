@@ -90,7 +90,7 @@ func (d *draft) turnTargets() ([]string, error) {
 	}
 
 	v := d.file.view()
-	v.Rand, v.Leader = d.dice(), v.leaderNodes()[0]
+	v.Rand, v.Leader = d.newRand(), v.leaderNodes()[0]
 	drawn, err := d.round.Bind(v)
 	if err != nil {
 		return nil, err

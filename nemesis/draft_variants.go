@@ -40,8 +40,8 @@ func (d *draft) variants() []*draft {
 	return all
 }
 
-// dice returns the step's own random source, so that editing another step does not change its draws.
-func (d *draft) dice() *rand.Rand { return rand.New(rand.NewPCG(d.file.Seed, uint64(d.number))) }
+// newRand returns the step's own random source, so that editing another step does not change its draws.
+func (d *draft) newRand() *rand.Rand { return rand.New(rand.NewPCG(d.file.Seed, uint64(d.number))) }
 
 func drawUpTo(rng *rand.Rand, limit time.Duration) time.Duration {
 	return time.Duration(rng.Int64N(int64(limit) + 1)).Truncate(planRounding)

@@ -89,7 +89,7 @@ type View struct {
 	// Crashed lists the nodes that have stopped for good, which no fault may target; see [BindCrashStop].
 	Crashed []history.NodeID
 	// An optional function that returns the nodes targeted by the given step of the schedule, or nothing if
-	// that step has not begun. Steps are numbered from 1 in time order. Bind uses it to resolve [SameAs].
+	// that step has not begun. Steps are numbered from 1 in list order. Bind uses it to resolve [SameAs].
 	Hit func(step int) []history.NodeID
 	// Trigger is the node for the Spec [Trigger]. It is empty if the step has none.
 	Trigger history.NodeID

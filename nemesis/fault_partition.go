@@ -39,7 +39,7 @@ const (
 var plannedShapes = []Shape{Halves, Isolate, OneWay, Ring}
 
 // shapes lists every way in which a Partition can split the network, including those that occur only in
-// handwritten schedules or in special scenarios.
+// handwritten schedules or in scenes.
 var shapes = append(slices.Clone(plannedShapes), Bridge, Listed)
 
 // Direction is the direction of the affected traffic, from the targets' point of view.

@@ -63,7 +63,7 @@ func Mixes() []Mix {
 }
 
 // FindMix looks up a recipe for random fault schedules by name. It accepts the general recipes from [Mixes],
-// such as "crashes", and those from [Scenes], which each repeat one short fault scenario. The error lists the
+// such as "crashes", and those from [Scenes], which each repeat one scene. The error lists the
 // valid names. [Table.FindMix] also knows the names that come from a store's description.
 func FindMix(name string) (Mix, error) { return Table(nil).FindMix(name) }
 
@@ -107,7 +107,7 @@ func (m Mix) Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 		if m.kinds != nil && !slices.Contains(m.kinds, k.Name()) {
 			return true
 		}
-		// A run owes each of its kinds. Other faults could keep a crash point from coming, or make the store refuse
+		// A run must inject each of its kinds. Other faults could keep a crash point from coming, or make the store refuse
 		// a maintenance request.
 		switch k.zero.(type) {
 		case Crash, Maintenance:

@@ -12,9 +12,9 @@ import "slices"
 
 var builtInScenes = slices.Concat(protocolScenes, recoveryScenes, addressScenes, []scene{availabilityScene})
 
-// Scenes returns the built-in fault scenarios. A scenario is a short sequence of faults that protocol events
+// Scenes returns the built-in scenes. A scene is a short sequence of faults that protocol events
 // trigger, such as "kill the leader, then cut off its successor". Each is returned as a [Mix] that repeats the
-// scenario for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and [Script] also accept
+// scene for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and [Script] also accept
 // the name that Senkei prints, such as "isolate-all".
 func Scenes() []Mix { return Table(nil).Scenes() }
 

@@ -45,11 +45,11 @@ type Step struct {
 	// BeginBefore is the time from which late repetitions are skipped, counted like At. 0 means no limit.
 	BeginBefore time.Duration
 
-	// Scene is the name of the built-in fault scenario (see [Scenes]) that the step belongs to, or "" for a step
-	// that stands alone. Consecutive scenario steps with the same At form a unit. The harness runs such a unit
+	// Scene is the name of the built-in scene (see [Scenes]) that the step belongs to, or "" for a step
+	// that stands alone. Consecutive steps of a scene with the same At form a unit. The harness runs such a unit
 	// as a whole, or skips it if the run is short of time.
 	//
-	// In a scenario's steps, At holds the planned start of the whole scenario rather than of the step.
+	// In a scene's steps, At holds the planned start of the whole scene rather than of the step.
 	Scene string
 	// Spare marks the first step of a scene's repetition that is needed only if the guess at the leader was wrong: the
 	// other nodes went on serving at once. Schedule files do not store it.

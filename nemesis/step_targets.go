@@ -13,7 +13,7 @@ import (
 // selects the nodes that step 2 hit.
 const stepSpecPrefix = "step-"
 
-// SameAs returns the Spec for the nodes that the given step targeted. Steps are numbered from 1 in time order.
+// SameAs returns the Spec for the nodes that the given step targeted. Steps are numbered from 1 in list order.
 func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
 
 // butSeparator joins the parts of a Spec such as "follower-but-step-2", which spares the targets of earlier steps.
