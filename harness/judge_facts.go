@@ -60,8 +60,8 @@ func withSceneNames(stored []facts.Play) (plays []facts.Play) {
 func (r *run) saveData(dir Dir) {
 	t := r.test
 	source, err := cluster.As[nodedata.Source](r.cluster)
-	isAbandoned := t.Interrupted && !r.violatedWithSpace // it may never be judged
-	if err == nil && t.FullDisk == "" && !isAbandoned {
+	isAbandoned := r.outcome.Interrupted && !r.violatedWithSpace // it may never be judged
+	if err == nil && r.outcome.FullDisk == "" && !isAbandoned {
 		nodedata.Save(string(dir), source, t.Nodes, redact.FromEnvironment(t.Secrets))
 	}
 }

@@ -61,7 +61,7 @@ func outagesOf(t Test) []Outage {
 // outages returns the periods of the run in which a whole role was down, whether a fault had stopped its nodes, they
 // were waiting for another role, or they had exited.
 func (r *run) outages() []Outage {
-	down := withHeldStarts(r.injector.Applied(), r.test.HeldStarts)
+	down := withHeldStarts(r.injector.Applied(), r.outcome.HeldStarts)
 	if r.inspector != nil {
 		for _, exit := range r.inspector.exits {
 			down = append(down, asKill(exit.Node, exit.From, exit.To))

@@ -21,12 +21,12 @@ import (
 
 // This file fills timeline.log.
 
-// markLogTimes notes when the logs of real nodes grow, until stop is called.
-func markLogTimes(t Test, c cluster.Cluster, dir Dir) (stop func()) {
+// markLogTimes notes when the logs of real nodes grow, until stop is called. The run's clock read zero at began.
+func markLogTimes(t Test, began time.Time, c cluster.Cluster, dir Dir) (stop func()) {
 	if t.traits().VirtualClock {
 		return func() {}
 	}
-	marker := nodelog.StartMarker(dir.files(), func() time.Duration { return time.Since(t.Began) })
+	marker := nodelog.StartMarker(dir.files(), func() time.Duration { return time.Since(began) })
 	return func() {
 		defer marker.Close()
 		timer, err := cluster.As[traits.LogTimer](c)
@@ -37,7 +37,7 @@ func markLogTimes(t Test, c cluster.Cluster, dir Dir) (stop func()) {
 		ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout)
 		defer cancel()
 		for _, n := range c.Nodes() { // after an error, the lines' own timestamps stand in
-			_ = timer.LogTimes(ctx, n, func(size int64, at time.Time) { marker.Mark(n, size, at.Sub(t.Began)) })
+			_ = timer.LogTimes(ctx, n, func(size int64, at time.Time) { marker.Mark(n, size, at.Sub(began)) })
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/internal/check/replicas"
 	"senkei/internal/check/signature"
@@ -12,19 +13,64 @@ import (
 	"senkei/internal/harness/runcheck"
 )
 
-// This file decides which notes of a result are warnings. The terminal, the reports, hunts and sweeps all take their
-// warnings from the Result, so a rule here holds for all of them.
+// This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
+// hunts and sweeps all take their warnings from the Result, so a rule here holds for all of them.
 
-// storedRemarks are the remarks of the releases that did not yet mark them.
-var storedRemarks = []string{
-	"the run was stopped at the first violation, so what is recorded is only its beginning",
-	"A replay of this run was the same, byte for byte.",
+// note is a message about a run that its history does not hold. Its text is only for people: its effect follows from
+// the other fields. Notes are stored in test.json, so the JSON names and the kinds' values must not change.
+type note struct {
+	Kind noteKind `json:"kind"`
+	Text string   `json:"text"`
+	// Exits holds the statements of Text that report the exit of a node. Each counts as a symptom.
+	Exits []cluster.ExitError `json:"exits,omitempty"`
+}
+
+func (n note) hasExits() bool { return len(n.Exits) > 0 }
+
+// noteKind says how a note bears on the verdict, and whether the user is warned of it.
+//
+//	kind        the run can be valid   shown as a warning
+//	problem     no                     yes
+//	symptom     no                     unless the verdict says that a node or the service stopped
+//	early-stop  no                     no
+//	warning     yes                    yes
+//	remark      yes                    no
+type noteKind string
+
+const (
+	problemNote   noteKind = "problem"
+	symptomNote   noteKind = "symptom"
+	earlyStopNote noteKind = "early-stop"
+	warningNote   noteKind = "warning"
+	remarkNote    noteKind = "remark"
+)
+
+func (k noteKind) isProblem() bool { return k != warningNote && k != remarkNote }
+func (k noteKind) isRemark() bool  { return k == remarkNote || k == earlyStopNote }
+
+// withNotes returns t with the notes added to NoteKinds, and their texts to the lists for their kinds.
+func (t Test) withNotes(notes []note) Test {
+	t.NoteKinds = slices.Concat(t.NoteKinds, notes)
+	for _, n := range notes {
+		if n.Kind.isProblem() {
+			t.Problems = append(t.Problems, n.Text)
+		} else {
+			t.Notes = append(t.Notes, n.Text)
+		}
+
+		if n.Kind.isRemark() {
+			t.Remarks = append(t.Remarks, n.Text)
+		} else if n.Kind == symptomNote {
+			t.Symptoms = append(t.Symptoms, n.Text)
+		}
+	}
+	return t
 }
 
 // sortNotes removes the notes that repeat another note or the verdict's reason, and sets r.Remarks. Those notes stay
 // remarks that were before. t is the run's test.
 func (r *Result) sortNotes(t Test) {
-	remarks := slices.Concat(r.Remarks, t.Remarks, storedRemarks)
+	remarks := slices.Clone(r.Remarks)
 	for _, v := range r.Expectations {
 		if v.Status == checker.Valid {
 			remarks = append(remarks, v.Reason)
@@ -37,13 +83,16 @@ func (r *Result) sortNotes(t Test) {
 	}
 
 	// If a node or the service stopped, the run stumbles over that many times. The verdict has said it once.
-	if r.hasStopped() {
-		for _, symptom := range t.Symptoms {
-			remarks = append(remarks, splitStatements(symptom)...)
-		}
-		for _, note := range r.Notes {
-			if t.isExit(note) {
-				remarks = append(remarks, note)
+	hasStopped := r.hasStopped()
+	for _, n := range t.notes() {
+		switch {
+		case n.Kind.isRemark():
+			remarks = append(remarks, n.Text)
+		case hasStopped && n.Kind == symptomNote:
+			remarks = append(remarks, splitStatements(n.Text)...)
+		case hasStopped:
+			for _, exit := range n.Exits {
+				remarks = append(remarks, splitStatements(exit.Text)...)
 			}
 		}
 	}
@@ -55,7 +104,7 @@ func (r *Result) sortNotes(t Test) {
 			continue
 		}
 		r.Notes = append(r.Notes, note)
-		if slices.Contains(remarks, note) {
+		if slices.Contains(remarks, note) || hasStopped && t.isUntypedExit(note) {
 			r.Remarks = append(r.Remarks, note)
 		}
 	}

@@ -1,12 +1,16 @@
 package harness
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"senkei/checker"
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -18,27 +22,47 @@ import (
 // explanation.
 const exitRunes = 200
 
-// isExit reports whether a line of t.Problems says that a node exited. Such a line begins with the node's name and
-// contains " on its own". The runtimes must keep that phrase in their messages.
-func (t Test) isExit(line string) bool {
-	node, message, _ := strings.Cut(strings.TrimSpace(line), " ")
-	return strings.Contains(message, " on its own") && slices.Contains(t.Nodes, history.NodeID(node))
+// statementPattern matches one statement of a problem. An indented line quotes a log, and continues the line before it.
+var statementPattern = regexp.MustCompile(`.+(\n .*)*`)
+
+// exitsIn returns the statements of a problem that report the exit of a node. cause is the error whose message the
+// problem quotes, or nil if that is not known.
+func (t Test) exitsIn(problem string, cause error) (exits []cluster.ExitError) {
+	nodes := map[string]history.NodeID{} // by the first line, since dedupeLines may have removed others
+	for _, err := range unjoin(cause) {
+		if exit, ok := errors.AsType[cluster.ExitError](err); ok {
+			nodes[firstLine(exit.Text)] = exit.Node
+		}
+	}
+
+	for _, statement := range statementPattern.FindAllString(problem, -1) {
+		if node := cmp.Or(nodes[firstLine(statement)], t.parseExit(statement)); node != "" {
+			exits = append(exits, cluster.ExitError{Node: node, Text: statement})
+		}
+	}
+	return exits
 }
+
+func firstLine(text string) string { return strings.SplitN(text, "\n", 2)[0] }
 
 // summarizeExits lists the nodes that exited on their own, and quotes the first exit message. It returns "" if no node
 // did. Each node is listed once, because a node in a crash loop repeats the same message.
 func summarizeExits(t Test) string {
+	var exits []cluster.ExitError
+	for _, n := range t.notes() {
+		exits = append(exits, n.Exits...)
+	}
+
 	var first string
 	var same, others []string
-	for line := range strings.Lines(strings.Join(t.Problems, "\n")) {
-		node, message, _ := strings.Cut(strings.TrimSpace(line), " ")
-		listed := slices.Contains(same, node) || slices.Contains(others, node)
-		if !t.isExit(line) || listed {
+	for _, exit := range exits {
+		node := string(exit.Node)
+		if slices.Contains(same, node) || slices.Contains(others, node) {
 			continue
 		}
-		if first == "" {
-			first = message
-		}
+
+		message := strings.TrimPrefix(strings.TrimSpace(firstLine(exit.Text)), node+" ")
+		first = cmp.Or(first, message)
 		if message == first {
 			same = append(same, node)
 		} else {
@@ -102,9 +126,8 @@ func (t Test) allProblems() string {
 
 // splitStatements returns the statements of a problem, each on one line.
 func splitStatements(problem string) (statements []string) {
-	// An indented line quotes a log, and continues the line before it.
-	for line := range strings.SplitSeq(strings.ReplaceAll(problem, "\n ", " "), "\n") {
-		if words := strings.Fields(line); len(words) > 0 {
+	for _, statement := range statementPattern.FindAllString(problem, -1) {
+		if words := strings.Fields(statement); len(words) > 0 {
 			statements = append(statements, strings.Join(words, " "))
 		}
 	}
@@ -118,8 +141,7 @@ func (t Test) summarizeProblems() string {
 	}
 	var firstLines []string
 	for _, problem := range t.Problems {
-		line, _, _ := strings.Cut(problem, "\n")
-		firstLines = append(firstLines, strings.TrimSuffix(line, ":"))
+		firstLines = append(firstLines, strings.TrimSuffix(firstLine(problem), ":"))
 	}
 	return textfmt.JoinClauses(firstLines, reasonProblemsMax)
 }

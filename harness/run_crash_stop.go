@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"fmt"
 	"slices"
 
 	"senkei/checker"
@@ -19,11 +18,11 @@ import (
 
 // leaveCrashedNodes takes the clients, the polls and the comparison of replicas off the nodes that have crashed so far.
 func (r *run) leaveCrashedNodes() {
-	r.test.Crashed = slices.Clone(r.injector.Crashed())
-	r.clientNodes = r.test.survivingClientNodes()
+	r.outcome.Crashed = slices.Clone(r.injector.Crashed())
+	r.clientNodes = withoutNodes(r.test.clientNodes(), r.outcome.Crashed)
 
 	r.loop.MoveClients(r.clientNodes)
-	r.poller.crashed = r.test.Crashed
+	r.poller.crashed = r.outcome.Crashed
 	if r.sampler != nil {
 		r.sampler.comparison.Nodes = r.clientNodes
 	}
@@ -31,18 +30,16 @@ func (r *run) leaveCrashedNodes() {
 
 // noteCrashStop records what the promise crash-stop has meant for the run.
 func (r *run) noteCrashStop() {
-	t := &r.test
 	if excess := r.injector.Excess(); len(excess) > 0 {
-		t.Problems = append(t.Problems, excess...)
-		t.Expect = nil // they may count on the steps that were left out
+		r.note(problemNote, excess...)
+		r.outcome.Expect = nil // they may count on the steps that were left out
 	}
 
-	switch {
-	case len(t.Crashed) > 0:
-		remark := fmt.Sprintf("The store promises only crash-stop, so %s stayed down.", textfmt.Enumerate(t.Crashed))
-		t.Notes, t.Remarks = append(t.Notes, remark), append(t.Remarks, remark)
-	case t.Crash == CrashStop && nemesis.CrashesMax(t.roles()) == 0:
-		t.Notes = append(t.Notes, "No crash was tested: under crash-stop, only a minority may crash, which takes three nodes.")
+	switch crashed := r.outcome.Crashed; {
+	case len(crashed) > 0:
+		r.notef(remarkNote, "The store promises only crash-stop, so %s stayed down.", textfmt.Enumerate(crashed))
+	case r.test.Crash == CrashStop && nemesis.CrashesMax(r.test.roles()) == 0:
+		r.note(warningNote, "No crash was tested: under crash-stop, only a minority may crash, which takes three nodes.")
 	}
 }
 

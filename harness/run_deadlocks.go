@@ -44,7 +44,7 @@ func (r *run) checkForDeadlocks(ctx context.Context, deadline time.Duration) err
 		return nil
 	}
 
-	nodes := withoutNodes(r.test.Nodes, r.test.Crashed)
+	nodes := withoutNodes(r.test.Nodes, r.outcome.Crashed)
 	waits := make([][]lockWait, len(nodes))
 	for i, n := range nodes {
 		waits[i] = findLockWaits(reader.Stacks(n))
@@ -99,9 +99,9 @@ func (r *run) noteDeadlock(n history.NodeID, waits []lockWait, since time.Durati
 		textfmt.JoinFirst(functions, lockWaitsNamed))
 
 	// A correct store may hold a lock for as long as it tries to reach a peer, and a crashed one never answers.
-	if len(r.test.Crashed) > 0 {
-		r.test.Notes = append(r.test.Notes, textfmt.Sentence(text))
+	if len(r.outcome.Crashed) > 0 {
+		r.note(warningNote, textfmt.Sentence(text))
 		return
 	}
-	r.noteSymptom("%s", text)
+	r.note(symptomNote, text)
 }

@@ -32,10 +32,10 @@ func (r *run) stopTasks(ctx context.Context, failure error) error {
 
 	switch {
 	case isDiskFull(failure):
-		r.noteProblem("the disk was full, and the run was ended")
+		r.note(problemNote, "the disk was full, and the run was ended")
 	case errors.Is(failure, loop.ErrInterrupted):
-		r.noteProblem("the run was interrupted")
-		r.test.Interrupted = true
+		r.note(problemNote, "the run was interrupted")
+		r.outcome.Interrupted = true
 		r.noteStalledWrites()
 		return nil
 	}
@@ -48,9 +48,7 @@ func isDiskFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || error
 // in place, and waits for open operations to finish.
 func (r *run) freeze(ctx context.Context) error {
 	r.detach = !r.test.Discard
-	const stopped = "the run was stopped at the first violation, so what is recorded is only its beginning"
-	r.noteProblem(stopped)
-	r.test.Remarks = append(r.test.Remarks, stopped)
+	r.note(earlyStopNote, "the run was stopped at the first violation, so what is recorded is only its beginning")
 	r.loop.Issue(nil)
 	r.progress.failFast = false
 	r.injector.Freeze()
@@ -58,22 +56,21 @@ func (r *run) freeze(ctx context.Context) error {
 	return r.drive(ctx, "stopping", r.cluster.Now()+settleTimeout, settled)
 }
 
-// finish collects the logs, releases the cluster and records the run's outcome in r.test.
+// finish collects the logs, releases the cluster and completes r.outcome.
 func (r *run) finish(sys cluster.System) {
 	c, dir := r.cluster, r.dir
-	r.test.GivenFiles = givenFiles(sys)
+	r.outcome.GivenFiles = givenFiles(sys)
 	if versioned, err := cluster.SystemAs[traits.VersionWarner](sys); err == nil {
-		r.test.Notes = append(r.test.Notes, versioned.VersionWarnings()...)
+		r.note(warningNote, versioned.VersionWarnings()...)
 	}
 
 	if invariants, err := cluster.As[cluster.InvariantReporter](c); err == nil {
 		if broken := invariants.BrokenInvariant(); broken != nil {
-			r.test.Broken = broken.Error()
+			r.outcome.Broken = broken.Error()
 			if moment := (*cluster.Broken)(nil); errors.As(broken, &moment) {
-				r.test.BrokenRule, r.test.BrokenMessage, r.test.BrokenAt = moment.Rule, moment.Message, Duration(moment.At)
-				if err := WriteJSON(dir.files().Trace(), messagesBefore(moment, r.test)); err != nil {
-					r.noteProblem("%v", err)
-				}
+				r.outcome.BrokenRule, r.outcome.BrokenMessage = moment.Rule, moment.Message
+				r.outcome.BrokenAt = Duration(moment.At)
+				r.noteError(WriteJSON(dir.files().Trace(), messagesBefore(moment, r.test)))
 			}
 		}
 	}
@@ -81,44 +78,38 @@ func (r *run) finish(sys cluster.System) {
 	// These facts and files are gone once the nodes are.
 	r.noteUnusedDisks()
 	r.noteCrashStop()
-	r.test.Played, r.test.DiskCalls = r.injector.Played(), r.takeDiskCalls()
-	r.test.Unanswered = r.injector.Unanswered()
+	r.outcome.Played, r.outcome.DiskCalls = r.injector.Played(), r.takeDiskCalls()
+	r.outcome.Unanswered = r.injector.Unanswered()
 	if r.test.CompactsOnRequest {
-		r.test.Compactions = r.injector.Requests(compactRequest)
+		r.outcome.Compactions = r.injector.Requests(compactRequest)
 	}
 	r.checkFreeSpace()
 	logErr := errors.Join(collectLogs(c, dir), savePowerCuts(c, dir))
 	r.checkLogsForFullDisk(dir)
 	r.saveData(dir)
-	r.test.HeldStarts = heldStarts(c)
-	r.test.PeerListsDiffer = peerListsDiffer(c)
+	r.outcome.HeldStarts = heldStarts(c)
+	r.outcome.PeerListsDiffer = peerListsDiffer(c)
 
 	closeErr := r.excuseExits(r.releaseCluster(c))
 	r.recordRecovery(closeErr)
-	for _, err := range []error{logErr, closeErr} {
-		if err != nil {
-			r.noteProblem("%v", err)
-		}
-	}
+	r.noteError(logErr)
+	r.noteError(closeErr)
 
-	r.test.Problems = slices.Concat(r.test.Problems, r.injector.Vanished(), r.injector.Unhealed())
+	r.note(problemNote, r.injector.Vanished()...)
+	unhealed := problemNote
 	if _, nodesAreToBlame := r.injector.HealedBut(cluster.ErrExited, cluster.ErrSilent); nodesAreToBlame {
-		r.test.Symptoms = append(r.test.Symptoms, r.injector.Unhealed()...)
+		unhealed = symptomNote
 	}
-	for _, texts := range [][]string{r.test.Problems, r.test.Symptoms} {
-		for i, text := range texts {
-			texts[i] = dedupeLines(text, r.test.Nodes)
-		}
-	}
+	r.note(unhealed, r.injector.Unhealed()...)
 
 	if r.test.Crash == KeepsNothing {
-		r.test.Outages = r.outages()
+		r.outcome.Outages = r.outages()
 	}
-	r.test.Missed = r.injector.Missed()
-	r.test.Bypass = r.injector.Bypass()
-	r.test.Fired = r.injector.Fired()
-	r.test.PartialFaults = r.injector.Partial()
-	r.test.Notes = append(r.test.Notes, r.injector.Unobserved()...)
+	r.outcome.Missed = r.injector.Missed()
+	r.outcome.Bypass = r.injector.Bypass()
+	r.outcome.Fired = r.injector.Fired()
+	r.outcome.PartialFaults = r.injector.Partial()
+	r.note(warningNote, r.injector.Unobserved()...)
 	r.noteExitAdvice()
 	r.recordTested()
 }
@@ -127,21 +118,21 @@ func (r *run) finish(sys cluster.System) {
 // when it has no readiness check, or loads the file for its first request.
 func (r *run) noteExitAdvice() {
 	adviser, err := cluster.As[traits.ExitAdviser](r.cluster)
-	if err != nil || summarizeExits(r.test) == "" {
+	if err != nil || !slices.ContainsFunc(r.outcome.notes, note.hasExits) {
 		return
 	}
 	if advice := adviser.ExitAdvice(); advice != "" {
-		r.test.Notes = append(r.test.Notes, advice)
+		r.note(warningNote, advice)
 	}
 }
 
 // releaseCluster removes the cluster, or leaves it running if r.detach is set and the cluster supports that.
 func (r *run) releaseCluster(c cluster.Cluster) error {
 	detacher, err := cluster.As[cluster.Detacher](c)
-	if !r.detach || r.test.FullDisk != "" || err != nil {
+	if !r.detach || r.outcome.FullDisk != "" || err != nil {
 		return c.Close()
 	}
-	r.test.Kept, err = detacher.Detach()
+	r.outcome.Kept, err = detacher.Detach()
 	return err
 }
 
@@ -170,9 +161,9 @@ func collectLogs(c cluster.Cluster, dir Dir) error {
 // saveOutcome closes the files, and writes the applied faults and the final test.json. It returns the error of [Run].
 func (r *run) saveOutcome(files runFiles, failure error) error {
 	// A full disk does not excuse a violation that came before it, so such a run is judged.
-	if r.test.FullDisk != "" && r.violatedWithSpace {
-		r.noteProblem("this machine's disk was full: %s", r.test.FullDisk)
-		r.test.FullDisk = ""
+	if r.outcome.FullDisk != "" && r.violatedWithSpace {
+		r.notef(problemNote, "this machine's disk was full: %s", r.outcome.FullDisk)
+		r.outcome.FullDisk = ""
 		if errors.Is(failure, ErrDiskFull) {
 			failure = nil
 		}
@@ -180,16 +171,16 @@ func (r *run) saveOutcome(files runFiles, failure error) error {
 	wasFull := isDiskFull(failure)
 
 	failure = r.recordRuntimeFailure(failure)
-	r.test.Observed = files.observed.counts
-	r.test.Ended = time.Now().UTC()
+	r.outcome.Observed = files.observed.counts
+	r.outcome.Ended = time.Now().UTC()
 
 	// test.json comes last, because it holds the sizes of the other files.
 	failure = errors.Join(failure, files.close(), r.dir.files().WriteSchedule(r.injector.Applied()))
-	r.test.FileSizes = r.dir.files().Sizes()
-	failure = errors.Join(failure, r.dir.WriteTest(r.test))
+	r.outcome.FileSizes = r.dir.files().Sizes()
+	failure = errors.Join(failure, r.dir.WriteTest(r.test.withOutcome(r.outcome)))
 
-	if wasFull || r.test.FullDisk != "" {
-		return fmt.Errorf("%w: %s", ErrDiskFull, cmp.Or(r.test.FullDisk, "no space was left for "+string(r.dir)))
+	if wasFull || r.outcome.FullDisk != "" {
+		return fmt.Errorf("%w: %s", ErrDiskFull, cmp.Or(r.outcome.FullDisk, "no space was left for "+string(r.dir)))
 	}
 	return failure
 }

@@ -49,7 +49,7 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 			if last == before {
 				cause = "none of them succeeded"
 			}
-			r.noteSymptom("the final reads did not end, because %s", cause)
+			r.notef(symptomNote, "the final reads did not end, because %s", cause)
 			break
 		}
 		last = r.loop.Counts().OK
@@ -82,7 +82,8 @@ func (r *run) runFinalReads(ctx context.Context, recoveryDeadline time.Duration)
 		}
 	}
 	if reads.isHopeless() {
-		r.noteProblem("the final reads ended early, as none of the answers could be understood, and none had been before; %s",
+		r.notef(problemNote,
+			"the final reads ended early, as none of the answers could be understood, and none had been before; %s",
 			checker.Cause(reads.last))
 	}
 	return r.drainReads(ctx)
@@ -149,7 +150,8 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 	unread, began := r.baseline.Unread(), r.cluster.Now()
 	defer func() { // an interruption must not hide a long wait
 		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.RecoveryTime()/2 {
-			r.noteSymptom("no node had returned %s for %v after the faults", textfmt.JoinFirst(unread, 5), waited.Round(time.Second))
+			r.notef(symptomNote, "no node had returned %s for %v after the faults",
+				textfmt.JoinFirst(unread, 5), waited.Round(time.Second))
 		}
 	}()
 
@@ -168,7 +170,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 				return err
 			}
 		}
-		r.test.Recovery.Rereads = history.Period{From: began, To: r.cluster.Now()}
+		r.outcome.Recovery.Rereads = history.Period{From: began, To: r.cluster.Now()}
 
 		// A store that returns further keys is only slow, and gets more time.
 		before := len(unread)
@@ -176,7 +178,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 		switch {
 		case len(unread) < before:
 		case isLastRound:
-			r.test.Recovery.Gaps = r.baseline.UnreadGaps(r.cluster.Now())
+			r.outcome.Recovery.Gaps = r.baseline.UnreadGaps(r.cluster.Now())
 			return nil
 		default:
 			if err := r.wait(ctx, phaseFinalReads, min(r.cluster.Now()+pause, deadline)); err != nil {

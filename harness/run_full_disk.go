@@ -25,9 +25,9 @@ func (t Test) hostsNodes() bool { return t.mustRecover() && !t.traits().External
 // checkFreeSpace sets Test.FullDisk if the temporary directory, which holds the nodes' data, is full.
 func (r *run) checkFreeSpace() {
 	if r.test.hostsNodes() && output.IsDiskFull(os.TempDir()) {
-		r.test.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
+		r.outcome.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
 	}
-	if r.test.FullDisk == "" && r.progress.violations > 0 {
+	if r.outcome.FullDisk == "" && r.progress.violations > 0 {
 		r.violatedWithSpace = true
 	}
 }
@@ -40,12 +40,12 @@ func (r *run) checkLogsForFullDisk(dir Dir) {
 		_, isDefined := s.Fault.(nemesis.Defined)
 		return isDefined || disk.Trouble == cluster.DiskFull
 	}
-	if r.test.FullDisk != "" || !r.test.hostsNodes() || slices.ContainsFunc(r.injector.Attempted(), mayFillDisk) {
+	if r.outcome.FullDisk != "" || !r.test.hostsNodes() || slices.ContainsFunc(r.injector.Attempted(), mayFillDisk) {
 		return
 	}
 	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
 	if found := nodelog.FullDisk.Find(dir.files(), r.test.Nodes, allowed); found != "" {
-		r.test.FullDisk = found + "; if that line is harmless, add it to logs.allow in the description"
+		r.outcome.FullDisk = found + "; if that line is harmless, add it to logs.allow in the description"
 	}
 }
 

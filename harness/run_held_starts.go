@@ -2,7 +2,6 @@ package harness
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"senkei/harness/cluster"
@@ -44,14 +43,12 @@ func (r *run) excuseExits(closeErr error) error {
 
 		// An exit has no time, so one that is not accounted for keeps all those of its node.
 		others := slices.DeleteFunc(slices.Clone(rest), isExit)
-		if exits := len(rest) - len(others); exits == 0 || exits > excusedExits(r.test.HeldStarts, n) {
+		if exits := len(rest) - len(others); exits == 0 || exits > excusedExits(r.outcome.HeldStarts, n) {
 			continue
 		}
 		rest = others
 
-		note := fmt.Sprintf("%s exited while it was starting, when a fault took away a role that it needs", n)
-		r.test.Notes = append(r.test.Notes, note)
-		r.test.Remarks = append(r.test.Remarks, note)
+		r.notef(remarkNote, "%s exited while it was starting, when a fault took away a role that it needs", n)
 	}
 
 	if len(rest) == len(all) {

@@ -16,7 +16,8 @@ import (
 func TestOnlyTheExitsForWantOfARoleAreExcused(t *testing.T) {
 	exit, other := cluster.ExitError{Node: "n1", Text: "n1 exited"}, cluster.ExitError{Node: "n2", Text: "n2 exited"}
 	excuse := func(closeErr error) error {
-		r := &run{test: Test{Nodes: []history.NodeID{"n1", "n2"}, HeldStarts: []cluster.HeldStart{{Node: "n1", Exits: 1}, {Node: "n2"}}}}
+		r := &run{test: Test{Nodes: []history.NodeID{"n1", "n2"}}}
+		r.outcome.HeldStarts = []cluster.HeldStart{{Node: "n1", Exits: 1}, {Node: "n2"}}
 		return r.excuseExits(closeErr)
 	}
 	require.NoError(t, excuse(errors.Join(errors.Join(exit))))

@@ -43,8 +43,7 @@ type nodeInspector struct {
 	cluster   cluster.Cluster
 	inspector cluster.Inspector
 	injector  *loop.Injector
-	problem   func(format string, args ...any)
-	symptom   func(format string, args ...any) // records a problem that a node's own failure may explain
+	notef     func(kind noteKind, format string, args ...any)
 	isSilent  func(history.NodeID) bool
 
 	inspecting bool
@@ -86,7 +85,7 @@ func newNodeInspector(r *run) *nodeInspector {
 		return nil
 	}
 	w := &nodeInspector{
-		cluster: c, inspector: inspector, injector: r.injector, problem: r.noteProblem, symptom: r.noteSymptom,
+		cluster: c, inspector: inspector, injector: r.injector, notef: r.notef,
 		isSilent: r.poller.mayBeSilent, nodes: map[history.NodeID]*inspectedNode{},
 	}
 	for _, n := range c.Nodes() {
@@ -142,13 +141,15 @@ func (i *nodeInspector) finishInspection(error) error {
 			node.seenUp = now
 		}
 
-		note := i.symptom
+		// A node's own failure may explain a stop or a restart, but no other change.
+		kind := symptomNote
 		if node.err != nil || node.current.Place != node.previous.Place {
-			note = i.problem
+			kind = problemNote
 		}
-		if change := node.describeChange(touched != node.touched || held || i.expectsChanges); change != "" {
-			note("%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
-			i.stopped = i.stopped || change == wasStopped
+		change, wasStopped := node.describeChange(touched != node.touched || held || i.expectsChanges)
+		if change != "" {
+			i.notef(kind, "%s %s by %v, and no fault did that", n, change, now.Round(time.Millisecond))
+			i.stopped = i.stopped || wasStopped
 		}
 	}
 	return nil
@@ -211,19 +212,17 @@ func (i *nodeInspector) haveExited(nodes []history.NodeID) bool {
 	return i.injector.Idle() && !slices.ContainsFunc(nodes, mayRun)
 }
 
-const wasStopped = "was stopped"
-
 // describeChange says how the node has changed since the previous inspection, or returns "" if there is nothing
 // to report. It does not report a stop or a restart that one of our own faults may have caused.
 //
 // hitDuringInspection is true if a fault affected the node at any time during the current inspection.
-func (n *inspectedNode) describeChange(hitDuringInspection bool) string {
+func (n *inspectedNode) describeChange(hitDuringInspection bool) (change string, wasStopped bool) {
 	if n.err != nil {
 		n.failures++
 		if n.failures == failedInspectionsMax {
-			return fmt.Sprintf("could not be looked at any more (%v)", n.err)
+			return fmt.Sprintf("could not be looked at any more (%v)", n.err), false
 		}
-		return ""
+		return "", false
 	}
 	n.failures = 0
 	before, known := n.previous, n.known
@@ -232,16 +231,16 @@ func (n *inspectedNode) describeChange(hitDuringInspection bool) string {
 	switch {
 	case !known:
 	case n.current.Place != before.Place:
-		return fmt.Sprintf("was in another network (%s in place of %s)", n.current.Place, before.Place)
+		return fmt.Sprintf("was in another network (%s in place of %s)", n.current.Place, before.Place), false
 	case hitDuringInspection || hitSincePrevious || n.current.Lives == before.Lives:
 	case n.current.Motion == cluster.Stopped:
-		return wasStopped
+		return "was stopped", true
 	case n.current.Motion == cluster.Mixed && before.Motion == cluster.Mixed:
-		return "lost or restarted a process"
+		return "lost or restarted a process", false
 	case n.current.Motion == cluster.Mixed && before.Motion != cluster.Stopped:
-		return "lost a process"
+		return "lost a process", false
 	default:
-		return fmt.Sprintf("was restarted (%s in place of %s)", n.current.Lives, before.Lives)
+		return fmt.Sprintf("was restarted (%s in place of %s)", n.current.Lives, before.Lives), false
 	}
-	return ""
+	return "", false
 }

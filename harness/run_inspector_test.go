@@ -82,11 +82,16 @@ func TestStepReusesEarlierTargets(t *testing.T) {
 
 func TestANodeThatLostAProcessWasNotRestarted(t *testing.T) {
 	n := inspectedNode{current: cluster.Condition{Motion: cluster.Running, Lives: "a b"}}
-	require.Empty(t, n.describeChange(false))
+	require.Empty(t, changeOf(&n))
 
 	n.current = cluster.Condition{Motion: cluster.Mixed, Lives: "a"}
-	require.Equal(t, "lost a process", n.describeChange(false))
+	require.Equal(t, "lost a process", changeOf(&n))
 
 	n.current = cluster.Condition{Motion: cluster.Running, Lives: "a c"}
-	require.Contains(t, n.describeChange(false), "was restarted")
+	require.Contains(t, changeOf(&n), "was restarted")
+}
+
+func changeOf(n *inspectedNode) string {
+	change, _ := n.describeChange(false)
+	return change
 }

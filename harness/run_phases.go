@@ -52,7 +52,7 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 			return err
 		}
 	} else {
-		r.test.Time, calmSince = Duration(r.cluster.Now()), time.Nanosecond
+		r.outcome.Time, calmSince = Duration(r.cluster.Now()), time.Nanosecond
 	}
 
 	// Stop the clients, heal every fault, and let the open operations end.
@@ -64,13 +64,13 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 		return err
 	}
 	if !quiet() {
-		r.noteProblem("faults were still there %v after the main phase: %s",
+		r.notef(problemNote, "faults were still there %v after the main phase: %s",
 			healTimeout, strings.Join(r.injector.Held(), ", "))
 		return nil
 	}
 
 	// A run may end before its last scenes. The expectations of steps that never began are not checked.
-	r.test.Expect = slices.DeleteFunc(r.test.Expect, func(e expect.Expectation) bool {
+	r.outcome.Expect = slices.DeleteFunc(slices.Clone(r.outcome.Expect), func(e expect.Expectation) bool {
 		return p.Schedule[e.Step-1].Scene != "" && !slices.Contains(r.injector.Fired(), e.Step)
 	})
 	if err := r.injector.EndCrashes(); err != nil {
@@ -112,7 +112,7 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 		err = r.drive(ctx, phaseDriving, traits.ProgramStartTimeout, over)
 	}
 	if err == nil && replies.areProgramsSilent() && !r.nodesHaveExited() {
-		r.noteSymptom("the client program answered nothing in time, so Senkei kept killing and replacing it; " +
+		r.note(symptomNote, "the client program answered nothing in time, so Senkei kept killing and replacing it; "+
 			"if it is only slow, raise --op-timeout")
 	}
 	return r.loop.Counts().OK > 0, err
@@ -125,10 +125,10 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince time.Duration, _ error) {
 	if r.test.followsStore() {
 		late := r.cluster.Now().Truncate(time.Second)
-		r.test.StartUp = Duration(late)
-		r.test.Time += r.test.StartUp
+		r.outcome.StartUp = Duration(late)
+		r.outcome.Time += r.outcome.StartUp
 		s = delayed(s, late)
-		r.test.Expect = expect.Of(s)
+		r.outcome.Expect = expect.Of(s)
 	}
 	for _, step := range s {
 		r.injector.Add(step)
@@ -150,14 +150,14 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		}
 		return calmSince > 0 || r.injector.PlayedOut() || lostANode() || r.nodesHaveExited()
 	}
-	if err := r.drive(ctx, phaseDriving, time.Duration(r.test.Time), nothingToLearn); err != nil {
+	if err := r.drive(ctx, phaseDriving, time.Duration(r.outcome.Time), nothingToLearn); err != nil {
 		return 0, err
 	}
 	if lostANode() && r.progress.failFast && r.progress.runtimeLogsShowCrash() {
 		return 0, errViolated
 	}
-	if now := Duration(r.cluster.Now()); now < r.test.Time {
-		r.test.Time = now
+	if now := Duration(r.cluster.Now()); now < r.outcome.Time {
+		r.outcome.Time = now
 		return calmSince, nil
 	}
 	// On a busy machine the fault schedule can fall behind, so that some kinds of fault are still untested when
@@ -194,13 +194,13 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	if err := r.drive(ctx, phaseRecovering, deadline, over); err != nil {
 		return err
 	}
-	switch r.test.Exited = r.nodesHaveExited(); {
-	case r.test.Exited:
+	switch r.outcome.Exited = r.nodesHaveExited(); {
+	case r.outcome.Exited:
 		deadline = r.cluster.Now()
 	case r.hasDownNodes():
 		deadline = min(deadline, r.cluster.Now()+degradedTimeout)
 	case !recovered():
-		r.noteSymptom("%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
+		r.notef(symptomNote, "%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}
 
 	serves := recovered()
@@ -233,12 +233,12 @@ func (r *run) readAndProbe(ctx context.Context, healed, deadline time.Duration) 
 	r.loop.Overlap(0)
 	before, asked := r.loop.Counts().OK, r.loop.Counts().Total()
 	r.baseline.BeginFinalReads()
-	if len(r.test.Crashed) > 0 {
-		r.baseline.Retire(r.test.Crashed)
+	if len(r.outcome.Crashed) > 0 {
+		r.baseline.Retire(r.outcome.Crashed)
 	}
 	// Time in which Senkei itself was stalled does not count against the store, so a busy machine needs more.
 	margin := finalReadsMargin + (r.cluster.Now()-healed)/10
-	if r.test.Exited {
+	if r.outcome.Exited {
 		margin = finalReadsMargin // no stall explains that
 	}
 	if err := r.runFinalReads(ctx, max(deadline, r.cluster.Now())+margin); err != nil {
@@ -290,11 +290,11 @@ func (r *run) recordHealing(now time.Duration) {
 	if !ok {
 		return
 	}
-	r.test.Healed = Duration(now)
-	r.test.Silent = map[history.NodeID]Duration{}
+	r.outcome.Healed = Duration(now)
+	r.outcome.Silent = map[history.NodeID]Duration{}
 	for n, since := range left {
 		if r.poller.mayBeSilent(n) {
-			r.test.Silent[n] = Duration(since)
+			r.outcome.Silent[n] = Duration(since)
 		}
 	}
 }

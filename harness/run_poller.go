@@ -226,7 +226,7 @@ func sameLeadership(a, b expect.Observation) bool {
 // pollPauseMax returns the longest pause between two polls that the run can afford at present.
 func (r *run) pollPauseMax() time.Duration {
 	switch {
-	case !r.test.traits().SimulatesPrograms() || len(r.test.Expect) > 0 || r.injector.NeedsStatus():
+	case !r.test.traits().SimulatesPrograms() || len(r.outcome.Expect) > 0 || r.injector.NeedsStatus():
 		return pollEvery
 	case r.injector.Idle():
 		return calmPollPauseMax
@@ -237,7 +237,7 @@ func (r *run) pollPauseMax() time.Duration {
 // pollTimeout returns how long the next poll may take. Faults need fresh answers. After them, a verdict rests on the
 // answers, so a node gets as long as clients give it.
 func (r *run) pollTimeout() time.Duration {
-	healed := time.Duration(r.test.Healed)
+	healed := time.Duration(r.outcome.Healed)
 	if !r.test.mustRecover() || healed == 0 || r.cluster.Now() < healed+stallTime {
 		return pollTimeout
 	}

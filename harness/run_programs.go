@@ -87,7 +87,7 @@ func (w *programWatcher) Due(now time.Duration) (time.Duration, error) {
 }
 
 func (w *programWatcher) update() {
-	outcome := &w.run.test.ProgramOutcome
+	outcome := &w.run.outcome.ProgramOutcome
 	now := max(Duration(w.run.cluster.Now()), 1)
 
 	// The exit comes first, so that the checks include the program's last ones.
@@ -109,7 +109,7 @@ func (w *programWatcher) update() {
 
 // start starts the workload program, if there is one.
 func (w *programWatcher) start() {
-	t := &w.run.test
+	t := w.run.test
 	if !t.WorkloadProgram {
 		return
 	}
@@ -118,12 +118,12 @@ func (w *programWatcher) start() {
 	var err error
 	w.workload, err = w.runner.StartWorkloadProgram(t.clientNodes()[0], t.ProgramSeed)
 	if err != nil {
-		t.ProgramOutcome.Problem = fmt.Sprintf("the workload program did not start: %v", err)
+		w.run.outcome.ProgramOutcome.Problem = fmt.Sprintf("the workload program did not start: %v", err)
 	}
 }
 
 // hasFailed reports whether a program has reported a failed check.
-func (w *programWatcher) hasFailed() bool { return w.run.test.ProgramOutcome.Failure != nil }
+func (w *programWatcher) hasFailed() bool { return w.run.outcome.ProgramOutcome.Failure != nil }
 
 // isSpent reports whether further faults would be in vain, because the only client has ended or found a failure.
 func (w *programWatcher) isSpent() bool {
@@ -144,14 +144,14 @@ func (w *programWatcher) awaitLastChecks(ctx context.Context) error {
 	if isOver() {
 		return nil
 	}
-	r.test.ProgramOutcome.FinalAt = Duration(r.cluster.Now())
+	r.outcome.ProgramOutcome.FinalAt = Duration(r.cluster.Now())
 	w.workload.Finish()
 
 	limit := r.test.RecoveryTime() + lastChecksMargin
 	deadline := r.cluster.Now() + limit
 	err := r.drive(ctx, phaseLastChecks, deadline+recoveryTimeout, func() bool { return isOver() || r.isOverdue(deadline) })
 	if err == nil && !isOver() {
-		r.test.ProgramOutcome.Problem = fmt.Sprintf(`the workload program did not exit within %v of the line "final" `+
+		r.outcome.ProgramOutcome.Problem = fmt.Sprintf(`the workload program did not exit within %v of the line "final" `+
 			"on its standard input; see workload.log. If its last checks need longer, raise times.recover", limit)
 	}
 	return err

@@ -186,7 +186,7 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 		}
 		p.show(p.snapshot(now, noticed))
 	}
-	if p.run.test.FullDisk != "" {
+	if p.run.outcome.FullDisk != "" {
 		return 0, ErrDiskFull
 	}
 	if p.failFast && (p.violations > 0 || p.hasCrashed(now) || p.run.replicasHaveDiverged() || p.run.programs.hasFailed()) {

@@ -53,7 +53,7 @@ func (r *run) gatherEvidence(ctx context.Context, serves bool, deadline time.Dur
 	if !r.test.mustRecover() {
 		return nil
 	}
-	r.test.Recovery.Unreliable = r.baseline.IsUnreliable()
+	r.outcome.Recovery.Unreliable = r.baseline.IsUnreliable()
 
 	if err := r.drive(ctx, phaseSoaking, r.lastFaultEnd()+r.soakTime(), r.hasDownNodes); err != nil {
 		return err
@@ -107,7 +107,7 @@ func (r *run) renewClients(failingSince time.Duration) {
 // runProbe runs the probe until the store has met all its demands, or until the deadline.
 func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time.Duration) (err error) {
 	if r.loop.Open() > 0 {
-		r.noteSymptom("no write was tried after the faults, because the final reads did not end")
+		r.note(symptomNote, "no write was tried after the faults, because the final reads did not end")
 		return nil
 	}
 	if !r.baseline.HasStored() && len(r.injector.Attempted()) == 0 { // there is nothing to recover from
@@ -143,12 +143,12 @@ func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time
 	isFailing, waited := probe.IsFailing(), r.cluster.Now()-probe.LastProgress()
 	if err == nil {
 		if !over() {
-			r.noteSymptom("the operations after the final reads did not end")
+			r.note(symptomNote, "the operations after the final reads did not end")
 		}
 		err = r.finishProbe(ctx, probe)
 	}
 	if err != nil && isFailing && waited >= r.test.RecoveryTime()/2 {
-		r.noteSymptom("operations had been failing for %v, although no fault was in force", waited.Round(time.Second))
+		r.notef(symptomNote, "operations had been failing for %v, although no fault was in force", waited.Round(time.Second))
 	}
 	return err
 }
@@ -171,7 +171,7 @@ func (r *run) finishProbe(ctx context.Context, probe *recovery.Probe) error {
 			return err
 		}
 	}
-	probe.Finish(&r.test.Recovery)
+	probe.Finish(&r.outcome.Recovery)
 	return stop()
 }
 
@@ -192,7 +192,7 @@ func (r *run) awaitAnswers(ctx context.Context, probe *recovery.Probe, since, de
 		if r.test.Direct && probe.HasServed(n) { // it does not hang, whatever is wrong with its status
 			gap.Conclusive = false
 		}
-		r.test.Recovery.Gaps = recovery.Gaps(r.test.Recovery.Gaps).With(gap)
+		r.outcome.Recovery.Gaps = recovery.Gaps(r.outcome.Recovery.Gaps).With(gap)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func (r *run) readReplicas(ctx context.Context, deadline time.Duration) error {
 		}
 	}
 	if difference := r.lag.describeDifference(); difference != "" {
-		r.noteSymptom("a replica may be stuck: %s, %v after the last fault", difference, r.test.RecoveryTime())
+		r.notef(symptomNote, "a replica may be stuck: %s, %v after the last fault", difference, r.test.RecoveryTime())
 	}
 	return nil
 }
@@ -118,5 +118,8 @@ func (r *run) hasCaughtUp(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lagCheckTimeout)
 	defer cancel()
-	return r.test.promiseFor(r.lag.property).HasCaughtUp(ctx, r.lag.property, history.History{Ops: slices.Clone(ops)})
+
+	promised := r.test.promiseFor(r.lag.property)
+	promised.Crashed = r.outcome.Crashed
+	return promised.HasCaughtUp(ctx, r.lag.property, history.History{Ops: slices.Clone(ops)})
 }

@@ -204,7 +204,7 @@ func (r *run) compareReplicas(ctx context.Context) error {
 	err := r.drive(ctx, phaseComparing, r.cluster.Now()+2*c.Within+samplePauseMax, decided)
 	hadTime := err == nil || r.isOverdue(began+c.Within/2) // an interruption must not hide a long wait
 	if hadTime && !r.hasDownNodes() {
-		r.test.Recovery.Unsettled = s.unsettled()
+		r.outcome.Recovery.Unsettled = s.unsettled()
 	}
 	return err
 }

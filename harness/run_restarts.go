@@ -30,7 +30,7 @@ func (r *run) downNodes() (down []history.NodeID) {
 		return nil
 	}
 	for _, n := range r.test.Nodes {
-		if _, silent := r.test.Silent[n]; silent || r.inspector.hasExited(n) {
+		if _, silent := r.outcome.Silent[n]; silent || r.inspector.hasExited(n) {
 			down = append(down, n)
 		}
 	}
@@ -51,17 +51,17 @@ func (r *run) checkNodesStayUp(ctx context.Context) error {
 	}
 	down := r.downNodes()
 	r.upInTheEnd = slices.DeleteFunc(withoutNodes(r.test.Nodes, down), r.inspector.isHalted)
-	r.test.Recovery.Down = make([]recovery.DownNode, len(down))
+	r.outcome.Recovery.Down = make([]recovery.DownNode, len(down))
 	var trials []*startTrial
 	for i, n := range down {
-		t := &startTrial{DownNode: &r.test.Recovery.Down[i], failingSince: r.cluster.Now(), runningSince: calmSince}
+		t := &startTrial{DownNode: &r.outcome.Recovery.Down[i], failingSince: r.cluster.Now(), runningSince: calmSince}
 		t.Node = n
 		if _, restarting, _ := r.injector.Restarting(n); restarting {
 			t.failingSince = calmSince
 		}
 		trials = append(trials, t)
 	}
-	if len(trials) == 0 || r.test.Healed == 0 || r.test.Crash == CrashStop {
+	if len(trials) == 0 || r.outcome.Healed == 0 || r.test.Crash == CrashStop {
 		return nil
 	}
 	r.inspector.expectsChanges = true
@@ -152,7 +152,7 @@ func (r *run) updateTrial(t *startTrial) {
 		}
 		t.Start = recovery.KeepsExiting
 	case errors.Is(t.err, cluster.ErrSilent) && r.successes.byNode[t.Node] > t.runningSince:
-		r.noteProblem("%s serves clients, but the description's ready does not say so", t.Node)
+		r.notef(problemNote, "%s serves clients, but the description's ready does not say so", t.Node)
 	case errors.Is(t.err, cluster.ErrSilent):
 		if !r.isOverdue(t.runningSince + silent) {
 			return
@@ -162,7 +162,7 @@ func (r *run) updateTrial(t *startTrial) {
 		t.Start = recovery.Started
 		r.upInTheEnd = append(r.upInTheEnd, t.Node)
 	default:
-		r.noteProblem("%v", t.err)
+		r.noteError(t.err)
 	}
 	t.Tried = r.cluster.Now() - t.failingSince
 	t.over = true
@@ -184,7 +184,7 @@ func (r *run) recordRecovery(closeErr error) {
 	if !r.test.mustRecover() {
 		return
 	}
-	record := &r.test.Recovery
+	record := &r.outcome.Recovery
 	record.AddExits(closeErr)
 	for _, n := range r.upInTheEnd {
 		if slices.ContainsFunc(record.Exits, func(e cluster.ExitError) bool { return e.Node == n }) {

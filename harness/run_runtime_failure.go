@@ -40,10 +40,10 @@ func (r *run) recordRuntimeFailure(phasesErr error) error {
 
 	// A broken runtime explains silence, but no wrong answer.
 	if r.progress.violations > 0 {
-		r.noteProblem("the run was ended because a part of Senkei failed")
+		r.note(problemNote, "the run was ended because a part of Senkei failed")
 		return phasesErr
 	}
 
-	r.test.RuntimeFailure = cause.Error()
+	r.outcome.RuntimeFailure = cause.Error()
 	return errors.Join(phasesErr, fmt.Errorf("%w: %w", ErrRuntimeFailed, cause))
 }

@@ -45,11 +45,11 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 
 // recordTested sets Test.Situations and Test.Untested, and drops the kinds of fault that the run did not get to.
 func (r *run) recordTested() {
-	t := &r.test
+	t, o := r.test, &r.outcome
 	announced := t.Nemesis
-	t.Nemesis = r.injector.Tried(announced)
+	o.Nemesis = r.injector.Tried(announced)
 	if t.mustRecover() && len(announced) > 0 && !t.HasOnlyProgram() {
-		t.Situations = r.situations.Situations()
+		o.Situations = r.situations.Situations()
 	}
 
 	// Hunts and sweeps add up what their runs have tested.
@@ -63,7 +63,7 @@ func (r *run) recordTested() {
 			continue
 		}
 		scenes = append(scenes, p.Scene)
-		if slices.Contains(t.Played, p.Scene) {
+		if slices.Contains(o.Played, p.Scene) {
 			played++
 		}
 	}
@@ -72,12 +72,12 @@ func (r *run) recordTested() {
 		advice = "The scenes need a client on each node; give it more --clients."
 	}
 
-	untried := slices.DeleteFunc(slices.Clone(announced), func(kind string) bool { return slices.Contains(t.Nemesis, kind) })
+	untried := slices.DeleteFunc(slices.Clone(announced), func(kind string) bool { return slices.Contains(o.Nemesis, kind) })
 	if len(untried) > 0 {
-		t.Untested = append(t.Untested, fmt.Sprintf("The run had no %s fault. %s", strings.Join(untried, " or "), advice))
+		o.Untested = append(o.Untested, fmt.Sprintf("The run had no %s fault. %s", strings.Join(untried, " or "), advice))
 	}
-	if missed := r.situations.Missed(scenes...); len(missed) > 0 && r.owesSituations {
-		t.Untested = append(t.Untested, fmt.Sprintf("The run did not see %s: %s. %s",
+	if missed := r.situations.Missed(scenes...); len(missed) > 0 && t.owesSituations() {
+		o.Untested = append(o.Untested, fmt.Sprintf("The run did not see %s: %s. %s",
 			textfmt.Count(len(missed), "situation"), strings.Join(missed, "; "), advice))
 	}
 }

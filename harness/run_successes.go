@@ -50,11 +50,11 @@ func (r *run) noteStalledWrites() {
 	case phaseDriving:
 		isWaiting = r.injector.Idle()
 	case phaseRecovering, phaseFinalReads:
-		isWaiting = !r.successes.anySince(time.Duration(r.test.Healed))
+		isWaiting = !r.successes.anySince(time.Duration(r.outcome.Healed))
 	}
 	since := max(calmSince, r.successes.writeEnd)
 	if isWaiting && r.successes.writeEnd > 0 && r.isOverdue(since+r.test.RecoveryTime()/2) {
-		r.noteSymptom("no write had succeeded for %v, although no fault was in force",
+		r.notef(symptomNote, "no write had succeeded for %v, although no fault was in force",
 			(r.cluster.Now() - since).Round(time.Second))
 	}
 }

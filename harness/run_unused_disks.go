@@ -29,14 +29,14 @@ func (r *run) noteUnusedDisks() {
 		switch reason := r.explainMissedData(disks, steps); {
 		case reason == "":
 		case r.test.drawsTargets() && r.hitOnlyDisklessNodes(disks, steps):
-			text := fmt.Sprintf("The %s fault hit only nodes that keep no data, so it tested no disk.", kind)
-			r.test.Notes = append(r.test.Notes, text)
+			severity := warningNote
 			if r.test.owesNoKindOfFault() {
-				r.test.Remarks = append(r.test.Remarks, text)
+				severity = remarkNote
 			}
+			r.notef(severity, "The %s fault hit only nodes that keep no data, so it tested no disk.", kind)
 		default:
-			r.test.DisksUnused = append(r.test.DisksUnused, kind)
-			r.noteProblem("the %s fault hit none of the store's data: %s", kind, reason)
+			r.outcome.DisksUnused = append(r.outcome.DisksUnused, kind)
+			r.notef(problemNote, "the %s fault hit none of the store's data: %s", kind, reason)
 		}
 	}
 }

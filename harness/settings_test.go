@@ -3,6 +3,7 @@ package harness
 import (
 	"reflect"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -52,4 +53,20 @@ func TestSettingsKeepWhatDecidesARun(t *testing.T) {
 	ended.Problems = []string{"n1 exited"}
 
 	assert.Equal(t, settings, ended.Settings())
+}
+
+func TestEveryFieldOfATestNamesItsPart(t *testing.T) {
+	for field := range reflect.TypeFor[Test]().Fields() {
+		assert.Contains(t, []string{"setting", "provenance", "derived", "outcome"}, field.Tag.Get("part"), field.Name)
+	}
+}
+
+func TestEveryFieldOfAnOutcomeIsStored(t *testing.T) {
+	var o outcome
+	fillWithNonZero(reflect.ValueOf(&o).Elem())
+	o.Began, o.Ended = time.Unix(1, 0), time.Unix(2, 0)
+
+	stored := Test{}.withOutcome(o)
+	assert.Equal(t, o, newOutcome(stored))
+	assert.Equal(t, Test{Time: o.Time, Nemesis: o.Nemesis, Expect: o.Expect}, stored.Settings())
 }
