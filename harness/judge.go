@@ -6,20 +6,16 @@ import (
 	"errors"
 	"slices"
 	"syscall"
-	"time"
 
 	"senkei/checker"
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/output"
-	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/secondopinion"
 	"senkei/internal/check/violation"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/recovery"
 	"senkei/workloads"
 )
 
@@ -148,153 +144,6 @@ func (j *runJudge) needsWholeHistory() bool {
 		return true
 	}
 	return judge.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, judge.NeedsWhole)
-}
-
-// check returns the verdict on the whole run, and that on the workload's property alone. It may set r.Consistency.
-func (j *runJudge) check(
-	ctx context.Context, r *pipeline.Result, lim checker.Limits,
-) (run, strict checker.Verdict, err error) {
-	t, p, h := j.test, j.workload.Property, r.Ops
-	for i, fault := range h.Faults {
-		h.Faults[i].Text = violation.PlainCrash(fault.Text)
-	}
-
-	if unknown, isSpoilt := t.spoiltVerdict(); isSpoilt {
-		return checker.Merge("run", unknown), unknown, nil
-	}
-	if t.HasOnlyProgram() {
-		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
-	}
-
-	// Failed operations are to be expected while nodes start, so they are no sign of thin evidence.
-	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.traits().InProcess, time.Duration(t.StartUp)
-	for _, d := range t.Recovery.Downtimes {
-		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
-	}
-	if rereads := t.Recovery.Rereads; rereads.To > 0 { // only the keys that had failed were asked for
-		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
-	}
-
-	// Check the workload's property p. In the main test, p is linearizable.Of a register: for each key, it searches for an
-	// order of the operations that a single copy could have produced, and that respects real time.
-	//
-	// The verdict "strict" is on p itself. The verdict "lenient" forgives the anomalies that the store's promise allows, and
-	// is the one that counts. For a store that promises linearizability, the two are the same.
-	promised := t.promiseChecker(h, p)
-	promised.Later = j.probeLookup()
-	strict, lenient := promised.CheckProperty(ctx, p, lim)
-	j.byKey = lenient
-
-	// A store that promises only convergence is held to that, unless the strict verdict implies it.
-	basis := strict // the verdict from which the weaker models start
-	converges := t.convergence(p)
-	_, impliesConvergence := p.(checker.Keyed)
-	byConvergence := converges != nil && (basis.Status != checker.Valid || !impliesConvergence) && len(t.Outages) == 0
-	if byConvergence {
-		lenient = promised.CheckConvergence(ctx, converges, lim)
-		basis = checker.Verdict{} // discard the verdict on a property that the store did not promise
-	}
-
-	// Look for lost writes, and then at the rest of the run, such as crashes, recovery and the faults' effects.
-	lost := promised.CheckDurability(ctx, p, strict, lim)
-	if lost.Status == checker.Valid && lenient.Status == checker.Valid {
-		if final := promised.CheckFinalStates(ctx, p, strict, lim); final.Status != checker.Valid {
-			lost = final
-		}
-	}
-	others := j.checkProperties(ctx, h, lim)
-
-	// Porcupine comes after the checks that the verdict needs, so that it cannot take their time.
-	opinion := j.askPorcupine(ctx, promised, j.byKey, lim)
-	if opinion != nil && len(opinion.Disputed) > 0 {
-		var dispute checker.Verdict
-		j.byKey, dispute = j.settleDisputes(j.byKey, opinion.Disputed)
-		lenient, others = j.byKey, append(others, dispute)
-	}
-	j.result.Porcupine = opinion
-
-	// Find out which consistency models, weaker than linearizability, the history satisfies. This comes last
-	// because it may use up the time limit.
-	//
-	// Skip this if t.Outages is not empty. The store was allowed to lose its data in those outages, but the
-	// weaker models would count the loss as a violation.
-	if len(t.Outages) == 0 && (promised.IsWeak() || !j.VerdictOnly) {
-		r.MainPhase = time.Duration(t.Time)
-		r.Consistency, err = r.WeakerModels(ctx, p, basis, lim)
-		if err != nil {
-			return run, strict, err
-		}
-	}
-	if promised.IsWeak() && !byConvergence && !promise.IsTransactional(p) {
-		lenient = promised.ApplyModel(p, basis, r.Consistency)
-	}
-
-	// However weak the promise, no answer may hold a value that nobody wrote.
-	isLinearizable := impliesConvergence && strict.Status == checker.Valid
-	isUncovered := !isLinearizable || pipeline.HasWatches(p) && promised.IsWeak() // p says nothing of watches and ranges
-	if origins := t.origins(j.workload); origins != nil && isUncovered && lenient.Status != checker.Invalid {
-		others = append(others, h.Check(ctx, origins, lim))
-	}
-	j.result.BrokenKeys = checker.BrokenKeys(lenient)
-
-	// Check the answers that the store gave after its recovery, unless they would only show a violation again.
-	isInvalid := func(v checker.Verdict) bool { return v.Status == checker.Invalid }
-	if lenient.Status == checker.Valid && !isInvalid(lost) && !slices.ContainsFunc(others, isInvalid) && !t.Ended.IsZero() {
-		others = append(others, j.checkProbeAnswers(ctx, h, lim)...)
-	}
-
-	// One invalid part makes the run invalid. Otherwise, one unknown part makes it unknown.
-	run = checker.Merge("run", append([]checker.Verdict{lost, lenient}, others...)...)
-	return run, strict, nil
-}
-
-// spoiltVerdict returns the verdict on a run that Senkei or its machine has spoilt, and so proves nothing about the store.
-func (t Test) spoiltVerdict() (unknown checker.Verdict, isSpoilt bool) {
-	switch {
-	case t.Unsupported != "":
-		unknown = checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
-	case t.FullDisk != "":
-		unknown = unproved("this machine's disk was full: %s", t.FullDisk)
-		unknown.Property = "disk space"
-	case t.RuntimeFailure != "":
-		unknown = unproved("%v: %s", ErrRuntimeFailed, t.RuntimeFailure)
-		unknown.Property = healthProperty
-	default:
-		return unknown, false
-	}
-	return unknown, true
-}
-
-// listsViolations names the checks whose parts are violations, and not expectations.
-var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
-
-// checkProperties returns the verdicts of the run's checks other than the workload's own property.
-func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
-	var all []checker.Verdict
-	for _, p := range j.properties {
-		if j.byKey.Status == checker.Invalid {
-			p = withoutAnswerChecks(p)
-		}
-		v := h.Check(ctx, p, lim)
-		all = append(all, v)
-		if !slices.Contains(listsViolations, p.Name()) {
-			j.result.Expectations = append(j.result.Expectations, v.Parts...)
-		}
-	}
-	if reason, remedy := h.Evidence.Missing(""); remedy == checker.MoreRules {
-		all = append(all, checker.Verdict{
-			Property: "rules for answers", Kind: checker.NotUnderstood, Summary: checker.NothingProved,
-			Reason: reason, Remedy: remedy,
-		})
-	}
-	if j.Checks == nil {
-		return all
-	}
-	more, done := judge.Await(ctx, func() []checker.Verdict { return j.Checks(h.History) })
-	if !done {
-		return append(all, judge.OutOfBudget(ctx, "further checks", ""))
-	}
-	return append(all, more...)
 }
 
 // write completes j.result, and writes the run's result and reports.

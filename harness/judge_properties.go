@@ -65,31 +65,74 @@ type standardCheck struct {
 	build RunProperty
 }
 
+// standardChecks lists the run's own checks. The comment above each says when it is unknown; judge_verdict.go has the
+// other causes of an unknown run. A check without a comment is only ever valid or invalid, if it has time to finish.
+//
+// A failure is "in doubt" if the store need not be to blame: a fault was not healed or need not be survived, a node
+// that it may need was down, or the cause may be the machine, an upgrade, or the user's description or workload.
 func standardChecks(own []nemesis.Kind) []standardCheck {
 	kinds := append(nemesis.Kinds(), own...)
 	return []standardCheck{
+		// The run never finished, or noted a problem; harnessHealth lists them.
 		{generalCheck, harnessHealth},
+
+		// A kind of operation never succeeded, a requested kind of fault met no operation, or no two operations on
+		// a key overlapped.
 		{watchCheck, withClients(withoutWatches(coverage(kinds)))},
+
 		{generalCheck, skippedFunctions},
 		{generalCheck, failuresHadNoEffect},
+
+		// No watch delivered a change, a delivery is malformed or ambiguous, or the promise may allow an anomaly.
 		{generalCheck, changeLog},
+
+		// The user's workload program failed without a failed assertion, its reports cannot be trusted, or the run
+		// ended before its last checks.
 		{generalCheck, programChecksHeld},
+
 		{generalCheck, invariants},
+
+		// A node's log cannot be read.
 		{watchCheck, noCrashes(kinds)},
+
+		// A node exited on its own or did not come back in time, or its failure to start is in doubt.
 		{watchCheck, nodesStayUp},
+
+		// The run shows too little to decide an expectation of the schedule, as when its fault was not injected.
 		{generalCheck, withoutWatches(expectations(kinds))},
+
+		// A healthy majority accepted no write for longer than the time to recover, the faults left a majority for
+		// less than a tenth of a long run, or no operation ran while a kind of fault hit some role.
 		{quorumCheck, withClients(withoutWatches(availability(kinds)))},
+
+		// No operation succeeded after the faults, but for too short a time to blame the store, or that is in doubt.
 		{quorumCheck, withClients(withoutWatches(servedAfterHealing))},
+
+		// No write succeeded before the final reads, or none did after the faults and that is in doubt.
 		{quorumCheck, writesAfterHealing},
+
+		// A node, key or kind of operation no longer worked after the faults, but that is inconclusive or in doubt.
 		{quorumCheck, evidenceAfterHealing},
+
 		{generalCheck, repliesParsed},
+
+		// A value crossed a partition.
 		{quorumCheck, withoutWatches(partitionsHeld(kinds))},
+
+		// A node answered while it was meant to be down or paused.
 		{generalCheck, withoutWatches(haltsHeld(kinds))},
+
 		{watchCheck, unknownOutcomesWarning},
 		{generalCheck, confirmedFaults},
 		{generalCheck, acceptedMaintenance(kinds)},
+
+		// A log cannot be read, or has a forbidden line after a fault that the node need not survive.
 		{generalCheck, noForbiddenLines(kinds)},
+
+		// No node wrote its file of assertions, or an assertion cannot be read.
 		{generalCheck, assertionsHeld},
+
+		// The replicas were not seen to agree in the end, or a fault may explain why they differ or lag.
 		{generalCheck, replicasAgree(kinds)},
 	}
 }
@@ -117,7 +160,16 @@ func unproved(format string, args ...any) checker.Verdict {
 func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Scanned{Scanner: s}, nil }
 
 // harnessHealth returns a property that is Valid if the run finished and Test.Problems is empty, and Unknown
-// if not.
+// if not. A run notes a problem if:
+//
+//   - It ended early: at an interrupt, at the first violation, or because the disk was full or the runtime broke.
+//   - A fault vanished or was not healed, would have crashed more nodes than crash-stop allows, or was aimed at disks
+//     that hold none of the store's data.
+//   - A node exited, or was stopped, restarted or moved to another network, and no fault did that.
+//   - After the faults, the nodes did not all answer and agree on a leader in time, the final reads or the operations
+//     after them did not end, a replica seemed stuck, or a simulated node seemed deadlocked.
+//   - The client program answered nothing, no answer was understood, or a node served but was never reported ready.
+//   - The runtime failed to inspect, start or remove a node, or a log, a trace or the assertions could not be saved.
 func harnessHealth(r Recorded) (checker.Property, error) {
 	return asProperty(metadataProperty{healthProperty, func() checker.Verdict {
 		switch t := r.Test; {
