@@ -73,14 +73,14 @@ func thinEvidence(reason string) checker.Verdict {
 	return checker.Verdict{Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: reason}
 }
 
-// untestedKinds returns the kinds of fault that the run owes, but that did not begin while the workload program ran.
+// untestedKinds returns the kinds of fault that the run must test, but that did not begin while the workload program ran.
 func (p programProperty) untestedKinds(faults []history.Span) []string {
 	untested := slices.Clone(p.test.Nemesis)
 	for _, fault := range faults {
 		if fault.Start >= time.Duration(p.test.ProgramOutcome.ExitedAt) {
 			continue
 		}
-		if p.test.owesNoKindOfFault() {
+		if p.test.maySkipFaults() {
 			return nil
 		}
 		untested = slices.DeleteFunc(untested, func(kind string) bool { return kind == fault.Kind })

@@ -83,10 +83,11 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{generalCheck, skippedFunctions},
 		{generalCheck, failuresHadNoEffect},
 
-		// No watch delivered a change, a delivery is malformed or ambiguous, or the promise may allow an anomaly.
+		// No watch delivered a change, an answer is malformed, the search for an explanation gave up, or the store's
+		// promise may allow an anomaly.
 		{generalCheck, changeLog},
 
-		// The user's workload program failed without a failed assertion, its reports cannot be trusted, or the run
+		// The user's workload program failed without a failed assertion, a failure may have been missed, or the run
 		// ended before its last checks.
 		{generalCheck, programChecksHeld},
 
@@ -212,7 +213,7 @@ func coverage(kinds nemesis.Table) RunProperty {
 			})
 		}
 		funcs := slices.DeleteFunc(slices.Clone(r.Workload.Functions), left)
-		if r.Test.owesNoKindOfFault() && len(applied) > 0 {
+		if r.Test.maySkipFaults() && len(applied) > 0 {
 			return checker.Coverage(funcs, nil), nil
 		}
 		return checker.Coverage(funcs, slices.DeleteFunc(slices.Clone(r.Test.Nemesis), wasMomentary)), nil
@@ -281,7 +282,7 @@ func availability(kinds nemesis.Table) RunProperty {
 		}
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
-			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.owesNoKindOfFault(),
+			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.maySkipFaults(),
 			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
 			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))

@@ -163,7 +163,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	// On a busy machine the fault schedule can fall behind, so that some kinds of fault are still untested when
 	// the time is up. Keep the workload running until they have been tested.
 	faultsTested := func() bool {
-		return r.test.traits().InProcess || r.test.owesNoKindOfFault() || !r.injector.Owes(r.test.Nemesis)
+		return r.test.traits().InProcess || r.test.maySkipFaults() || !r.injector.Owes(r.test.Nemesis)
 	}
 	return 0, r.drive(ctx, phaseDriving, r.cluster.Now()+healTimeout, faultsTested)
 }

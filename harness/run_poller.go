@@ -211,6 +211,8 @@ func (p *poller) finishPoll(error) error {
 	return p.recorder.Leader(p.leader, p.storeTerm(), now)
 }
 
+func (p *poller) latestLeader() history.NodeID { return p.leader }
+
 // currentLeader returns the latest leader, or "" if it has since stepped down or stopped answering.
 func (p *poller) currentLeader() history.NodeID {
 	if !p.stillLeads {

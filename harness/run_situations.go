@@ -34,7 +34,7 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 		r.injector.Answered(all, now)
 	}
 	r.injector.OnFaults(tracker.SetFaults)
-	if r.test.owesSituations() {
+	if r.test.expectsSituations() {
 		takesLocks := slices.Contains(w.Functions, history.Acquire)
 		r.injector.PreferScenes(func(scene string, plays int) bool {
 			return tracker.NeedsPlay(scene, plays) || takesLocks && plays == 0 && nemesis.SceneName(scene) == lockScene
@@ -53,7 +53,7 @@ func (r *run) recordTested() {
 	}
 
 	// Hunts and sweeps add up what their runs have tested.
-	if t.Profile == "" || t.owesNoKindOfFault() {
+	if t.Profile == "" || t.maySkipFaults() {
 		return
 	}
 	var scenes []string
@@ -76,14 +76,14 @@ func (r *run) recordTested() {
 	if len(untried) > 0 {
 		o.Untested = append(o.Untested, fmt.Sprintf("The run had no %s fault. %s", strings.Join(untried, " or "), advice))
 	}
-	if missed := r.situations.Missed(scenes...); len(missed) > 0 && t.owesSituations() {
+	if missed := r.situations.Missed(scenes...); len(missed) > 0 && t.expectsSituations() {
 		o.Untested = append(o.Untested, fmt.Sprintf("The run did not see %s: %s. %s",
 			textfmt.Count(len(missed), "situation"), strings.Join(missed, "; "), advice))
 	}
 }
 
-// owesSituations reports whether the planned run should see every situation that its scenes aim at.
-func (t Test) owesSituations() bool {
+// expectsSituations reports whether the planned run should see every situation that its scenes aim at.
+func (t Test) expectsSituations() bool {
 	hasSteeredClients := t.followsStore() && !t.HasOnlyProgram()
 	return t.Profile == nemesis.DefaultMix && hasSteeredClients && time.Duration(t.Time) >= situationsTime
 }

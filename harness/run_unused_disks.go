@@ -30,7 +30,7 @@ func (r *run) noteUnusedDisks() {
 		case reason == "":
 		case r.test.drawsTargets() && r.hitOnlyDisklessNodes(disks, steps):
 			severity := warningNote
-			if r.test.owesNoKindOfFault() {
+			if r.test.maySkipFaults() {
 				severity = remarkNote
 			}
 			r.notef(severity, "The %s fault hit only nodes that keep no data, so it tested no disk.", kind)

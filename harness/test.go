@@ -317,9 +317,9 @@ func (t Test) followsStore() bool {
 	return t.mustRecover() && !t.Verbatim
 }
 
-// owesNoKindOfFault reports whether the run is a test even if some of its faults do not happen, or meet no operation.
+// maySkipFaults reports whether the run is a test even if some of its faults do not happen, or meet no operation.
 // The faults of the profile "mixed" compete for their targets, and other seeds make up for those that lose.
-func (t Test) owesNoKindOfFault() bool {
+func (t Test) maySkipFaults() bool {
 	return t.traits().SimulatesPrograms() && t.Profile == nemesis.MixedProfile
 }
 
