@@ -6,4 +6,11 @@
 // Create an [Injector] for the schedule, and pass it to [New] as a [Task]. Add clients with
 // [Loop.Enlist], choose a generator with [Loop.Issue], and call [Loop.Run] for each phase of the
 // run. All events go to a [Recorder].
+//
+// The injector has four parts:
+//
+//   - lifecycle.go takes each fault from its plan to its healing, and attempts.go keeps the record.
+//   - scenes.go plays scenes, in the order that scene_queue.go chooses.
+//   - steering.go adapts the clients' requests to the faults, as loads.go says.
+//   - warnings.go words whatever did not go as planned.
 package loop

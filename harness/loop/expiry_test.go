@@ -115,7 +115,7 @@ func TestAStepThatLacksTargetsHoldsBackNoRequests(t *testing.T) {
 	}, 1, func() history.NodeID { return "n1" })
 	admissionAt := func(at time.Duration) admission {
 		require.NoError(t, New(c, silentRecorder{}, nil, inj).Run(t.Context(), at, func() bool { return false }))
-		return inj.admission("n1", at)
+		return inj.loads.admission("n1", at)
 	}
 
 	require.Equal(t, noRequests, admissionAt(900*time.Millisecond))

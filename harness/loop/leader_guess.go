@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -26,30 +25,34 @@ const (
 	failoverTimeMin = 250 * time.Millisecond
 )
 
-// supplyLeader guesses v.Leader for the step of a scene, or for its replay, if the store reports no leader.
-func (inj *Injector) supplyLeader(s *step, v *nemesis.View) {
-	if _, err := cluster.As[cluster.Observer](inj.cluster); err == nil {
-		return
-	}
+// guessLeader returns the node that the step should take for the leader of a store that reports none. Only the steps of
+// a scene, and their replays, get a guess.
+func (sp *scenePlayer) guessLeader(s *step, v nemesis.View) history.NodeID {
 	hasCrashed := func(n history.NodeID) bool { return slices.Contains(v.Crashed, n) }
 	candidates := slices.DeleteFunc(v.Roles.For(v.Nodes).ClientNodes(), hasCrashed)
-	switch {
-	case s.Scene != "":
-		scene := inj.scenes.current
-		first := scene.steps[0]
-		hitGuess := func(earlier *step) bool { return slices.Contains(inj.hits[earlier.id], first.Guess) }
-		if s != first && first.Guess != "" && !slices.ContainsFunc(scene.steps, hitGuess) {
-			v.Leader = first.Guess // faults on the followers leave the leader as it was, and only blur the measurements
-			return
+
+	if s.Scene == "" {
+		replaysGuess := s.Guess != ""
+		if !replaysGuess || sp.service.changes == 0 {
+			return v.Leader
 		}
-		v.Leader = inj.service.guessLeader(candidates, inj.scenes.played[scene.name].guessed)
-		if s == first {
-			s.Guess = v.Leader
-		}
-	case s.Guess != "" && inj.service.changes > 0:
-		v.Leader = inj.service.guessLeader(candidates, nil)
-		s.Guess = v.Leader
+		s.Guess = sp.service.guessLeader(candidates, nil)
+		return s.Guess
 	}
+
+	// Faults on the followers leave the leader as it was, and only blur the measurements.
+	first := sp.current.steps[0]
+	hitGuess := func(earlier *step) bool { return earlier.hasTarget(first.Guess) }
+	firstGuessStands := first.Guess != "" && !slices.ContainsFunc(sp.current.steps, hitGuess)
+	if s != first && firstGuessStands {
+		return first.Guess
+	}
+
+	guess := sp.service.guessLeader(candidates, sp.queue.stats[sp.current.scene].guessed)
+	if s == first {
+		s.Guess = guess
+	}
+	return guess
 }
 
 // guessLeader returns a node to stand in for the leader. Followers either refuse changes or forward them, so the best
@@ -98,22 +101,14 @@ func (l logLatencies) mean() float64 { return l.sum / float64(l.count) }
 
 // checkGuess notes whether a successful operation suggests that the current scene's first fault did not hit the leader.
 // Reads count too, because a scene may hold back all writes.
-func (inj *Injector) checkGuess(op history.Op) {
-	scene := inj.scenes.current
-	if scene == nil {
+func (sp *scenePlayer) checkGuess(op history.Op) {
+	if sp.current == nil || sp.current.steps[0].stage != inForce {
 		return
 	}
-	first := scene.steps[0]
-	cameAtOnce := first.stage == inForce && op.Start >= first.from && op.End < first.from+failoverTimeMin
-	if cameAtOnce && !slices.Contains(inj.hits[first.id], op.Node) {
-		scene.missedLeader = true
-	}
-}
 
-// reviseSpares drops the spare plays of the scene that has just ended, unless it missed the leader.
-func (inj *Injector) reviseSpares() {
-	ss := &inj.scenes
-	if !ss.current.missedLeader {
-		ss.pending = slices.DeleteFunc(ss.pending, func(s *scene) bool { return s.name == ss.current.name && s.steps[0].Spare })
+	first := sp.current.steps[0]
+	cameAtOnce := op.Start >= first.attempt.injected && op.End < first.attempt.injected+failoverTimeMin
+	if cameAtOnce && !first.hasTarget(op.Node) {
+		sp.current.missedLeader = true
 	}
 }

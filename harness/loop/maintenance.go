@@ -9,38 +9,30 @@ import (
 	"senkei/nemesis"
 )
 
-// maintenanceAnswers records which kinds of maintenance request the store has answered.
-type maintenanceAnswers struct {
-	answered []string
-	ignored  []string // a request got no answer, and no other fault explains that
+// requestResult says how the store took a [nemesis.Maintenance] request.
+type requestResult uint8
 
-	ended []endedRequest // whatever their results
-}
-
-type endedRequest struct {
-	kind string
-	history.Period
-}
+const (
+	inconclusive requestResult = iota // the fault is no request, the request failed, or another fault explains the silence
+	answered
+	ignored // the request got no answer, and no other fault explains that
+)
 
 // noteAnswer records the result of injecting s, if it is a maintenance request. It returns the failure that is left. A
 // lost answer is none, because the request may have taken effect.
-func (inj *Injector) noteAnswer(s *step, failure error) error {
-	if _, isRequest := s.fault.(nemesis.Maintenance); !isRequest {
+func (lc *lifecycle) noteAnswer(s *step, failure error) error {
+	if _, isRequest := s.attempt.fault.(nemesis.Maintenance); !isRequest {
 		return failure
 	}
 
-	period := history.Period{From: s.Begun, To: inj.cluster.Now()}
-	inj.answers.ended = append(inj.answers.ended, endedRequest{s.fault.Kind(), period})
-
 	switch {
 	case failure == nil:
-		inj.answers.answered = append(inj.answers.answered, s.fault.Kind())
+		s.attempt.request = answered
 	case !errors.Is(failure, cluster.ErrUnanswered):
 		return failure
-	case !inj.stoppedNodesDuring(s):
+	case !lc.stoppedNodesDuring(s):
 		// Scenes aim crashes into requests. Without one, the store is the cause.
-		inj.answers.ignored = append(inj.answers.ignored, s.fault.Kind())
-		s.unanswered = true
+		s.attempt.request = ignored
 	}
 	return nil
 }
@@ -48,35 +40,31 @@ func (inj *Injector) noteAnswer(s *step, failure error) error {
 // Requests returns when each maintenance request of a kind began and ended. Unlike the history's faults, it includes
 // those that failed, because they may have taken effect all the same. One that is still open never ends.
 func (inj *Injector) Requests(kind string) (periods []history.Period) {
-	ended := slices.Clone(inj.answers.ended)
-	for _, s := range inj.attempted {
-		if s.Fault.Kind() != kind {
-			continue
+	for _, a := range inj.faults.attempts {
+		if a.fault.Kind() == kind {
+			periods = append(periods, history.Period{From: a.begun, To: a.injected})
 		}
-		period := history.Period{From: s.At, To: never}
-		if i := slices.IndexFunc(ended, func(r endedRequest) bool { return r.kind == kind && r.From == s.At }); i >= 0 {
-			period = ended[i].Period
-			ended = slices.Delete(ended, i, i+1)
-		}
-		periods = append(periods, period)
 	}
 	return periods
 }
 
 // stoppedNodesDuring reports whether another fault may have kept a node from answering the request of s. That fault may be
 // over by now, because a node that has lost its power resets no connection.
-func (inj *Injector) stoppedNodesDuring(s *step) bool {
-	stopsNodes := func(f nemesis.Fault) bool { return f != nil && len(f.Damage().Nodes) > 0 }
-
-	isUnderWay := inj.anyStep(func(other *step) bool { return other != s && stopsNodes(other.fault) })
-	return isUnderWay || slices.ContainsFunc(inj.applied, func(ended nemesis.Step) bool {
-		return stopsNodes(ended.Fault) && ended.At+ended.For >= s.Begun
+func (lc *lifecycle) stoppedNodesDuring(s *step) bool {
+	return lc.othersDamageNodes(s) || slices.ContainsFunc(lc.attempts, func(other *attempt) bool {
+		hasEndedSince := other.ended != never && other.ended >= s.attempt.begun
+		return hasEndedSince && other.isApplied() && len(other.fault.Damage().Nodes) > 0
 	})
 }
 
 // Unanswered returns the kinds of maintenance request that the store never answered, although it got one while all its
 // nodes were running.
 func (inj *Injector) Unanswered() []string {
-	kinds := slices.Compact(slices.Sorted(slices.Values(inj.answers.ignored)))
-	return slices.DeleteFunc(kinds, func(kind string) bool { return slices.Contains(inj.answers.answered, kind) })
+	kinds := map[requestResult][]string{}
+	for _, a := range inj.faults.attempts {
+		kinds[a.request] = append(kinds[a.request], a.fault.Kind())
+	}
+
+	unanswered := slices.Compact(slices.Sorted(slices.Values(kinds[ignored])))
+	return slices.DeleteFunc(unanswered, func(kind string) bool { return slices.Contains(kinds[answered], kind) })
 }

@@ -24,7 +24,7 @@ type pollState struct {
 // reveal, such as nemesis.NewLeader. If so, the caller must poll the nodes regularly from the start of the
 // run, and pass the results to Answered.
 func (inj *Injector) NeedsStatus() bool {
-	return inj.anyStep((*step).NeedsStatus)
+	return inj.faults.anyStep((*step).NeedsStatus)
 }
 
 // Answered processes the result of one status poll: the status of each node that answered. It detects the
@@ -64,7 +64,7 @@ func (inj *Injector) Answered(all []cluster.Status, now time.Duration) {
 
 // watchFollowers detects the events [nemesis.Rejoined] and [nemesis.Compacted] in a poll that has a leader.
 func (inj *Injector) watchFollowers(all []cluster.Status, leader cluster.Status, now time.Duration) {
-	following := slices.Clone(inj.Crashed())
+	following := inj.Crashed()
 	for _, s := range all {
 		inj.nodes.last[s.Node] = s.Last
 		if s.Leader == leader.Node {
@@ -79,10 +79,10 @@ func (inj *Injector) watchFollowers(all []cluster.Status, leader cluster.Status,
 		}
 		haveRejoined = false
 		if inj.nodes.last[n]+1 < leader.First {
-			inj.notify(nemesis.Compacted, now)
+			inj.faults.notify(nemesis.Compacted, now)
 		}
 	}
 	if haveRejoined {
-		inj.notify(nemesis.Rejoined, now)
+		inj.faults.notify(nemesis.Rejoined, now)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/nemesis"
 )
 
 // Recorder receives events in the order in which they happen. Times come from the cluster's clock. An error
@@ -31,3 +32,37 @@ type detailRecorder interface {
 }
 
 var _ detailRecorder = (*history.Recorder)(nil)
+
+// recordInForce records that f, the attempt's fault or a part of it, has come into force.
+func (lc *lifecycle) recordInForce(a *attempt, f nemesis.Fault, now time.Duration) error {
+	if r, ok := lc.recorder.(detailRecorder); ok {
+		r.Aim(targetsOf(f))
+	}
+	return lc.recorder.Inject(a.step.id, f.Kind(), a.describe(f), f, nil, now)
+}
+
+// recordHealing records the end of f, the attempt's fault or a part of it, or the failure to heal it.
+func (lc *lifecycle) recordHealing(a *attempt, f nemesis.Fault, failure error, now time.Duration) error {
+	return lc.recorder.Heal(a.step.id, f.Kind(), f.String(), f, failure, now)
+}
+
+// recordFailedInjection records that the attempt's injection failed. If a part took effect, that is recorded like any
+// other fault instead, because the checks must know of every crash: it may excuse a loss of data.
+func (lc *lifecycle) recordFailedInjection(a *attempt) error {
+	if !a.isPartial() {
+		return lc.recorder.Inject(a.step.id, a.fault.Kind(), a.fault.String(), a.fault, a.injectErr, a.injected)
+	}
+
+	if err := lc.recordInForce(a, a.part, a.injected); err != nil {
+		return err
+	}
+	return lc.recordHealing(a, a.part, nil, a.injected)
+}
+
+// describe returns the history's text for f, which is the attempt's fault or a part of it.
+func (a *attempt) describe(f nemesis.Fault) string {
+	if a.triggered == "" {
+		return f.String()
+	}
+	return f.String() + ", " + a.triggered
+}

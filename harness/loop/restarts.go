@@ -20,30 +20,34 @@ const exitedHealTimeout = 30 * time.Second
 // StartTimeouts returns for how long a node may fail to start while no fault is in force: by exiting each time, or by
 // running without serving. The latter gets twice the time to recover, because a busy machine looks the same.
 func (inj *Injector) StartTimeouts() (exiting, silent time.Duration) {
-	within := inj.service.recoveryTime
-	if within > defaultRecoveryTime { // the store is known to be slow
-		return within, 2 * within
-	}
-	return min(within, exitedHealTimeout), 2 * within
+	return startTimeouts(inj.service.recoveryTime)
 }
 
-// shouldRetryHealing reports whether to try again after an attempt to heal the step's fault has failed.
-func (inj *Injector) shouldRetryHealing(s *step, failure error, now time.Duration) bool {
-	if s.healDeadline > 0 && now >= s.healDeadline {
+func startTimeouts(recoveryTime time.Duration) (exiting, silent time.Duration) {
+	if recoveryTime > defaultRecoveryTime { // the store is known to be slow
+		return recoveryTime, 2 * recoveryTime
+	}
+	return min(recoveryTime, exitedHealTimeout), 2 * recoveryTime
+}
+
+// shouldRetryHealing reports whether to try again after the healing of the attempt's fault has failed.
+func (lc *lifecycle) shouldRetryHealing(a *attempt, failure error, now time.Duration) bool {
+	if a.healDeadline > 0 && now >= a.healDeadline {
 		return false
 	}
-	if inj.probeInterval == 0 { // the simulator has its own rules for liveness
+	if lc.isSimulator() { // the simulator has its own rules for liveness
 		return true
 	}
-	exiting, silent := inj.StartTimeouts()
+
+	exiting, silent := startTimeouts(lc.service.recoveryTime)
 	switch {
-	case errors.Is(failure, cluster.ErrExited) && leavesProcessesAlive(s.fault):
-		return s.healErr == nil // its healing starts no process, so one more look is enough
+	case errors.Is(failure, cluster.ErrExited) && leavesProcessesAlive(a.fault):
+		return a.healErr == nil // its healing starts no process, so one more look is enough
 	case errors.Is(failure, cluster.ErrExited):
-		return now < s.healBegan+exiting
+		return now < a.healBegan+exiting
 	case errors.Is(failure, cluster.ErrSilent):
-		mayLackPeers := inj.anyStep(func(other *step) bool { return other.stage == injecting || other.stage == inForce })
-		return mayLackPeers || now < max(s.healBegan, inj.service.calmSince)+silent
+		mayLackPeers := lc.anyStep((*step).isInjected)
+		return mayLackPeers || now < max(a.healBegan, lc.service.calmSince)+silent
 	default:
 		return true
 	}
@@ -76,10 +80,12 @@ func exitExplains(ctx context.Context, c cluster.Cluster, f nemesis.Fault, failu
 // Restarting reports whether a fault that took node n down should have ended, but is not known to be healed. It returns
 // when the healing began, and the error of the latest attempt, if there was one.
 func (inj *Injector) Restarting(n history.NodeID) (since time.Duration, restarting bool, failure error) {
-	for _, s := range inj.steps {
-		isHealing := s.stage == healing || s.healErr != nil
-		if isHealing && slices.Contains(s.fault.Damage().Nodes, n) {
-			return s.healBegan, true, s.healErr
+	for _, s := range inj.faults.steps {
+		if !slices.Contains(s.damagedNodes(), n) {
+			continue
+		}
+		if s.stage == healing || s.attempt.healErr != nil {
+			return s.attempt.healBegan, true, s.attempt.healErr
 		}
 	}
 	return 0, false, nil

@@ -89,7 +89,7 @@ func (s *service) hasRested(now time.Duration) bool {
 // AssumeService takes the place of an acknowledged change, in a run whose requests the loop does not see. It must be
 // called periodically. hasRecovered reports whether the nodes have followed one leader since the given time.
 func (inj *Injector) AssumeService(now time.Duration, hasRecovered func(since time.Duration) bool) {
-	s := &inj.service
+	s := inj.service
 	if s.servedSince == 0 && now >= s.calmSince+assumedOutage && hasRecovered(s.calmSince) {
 		s.servedSince = now
 	}
@@ -108,8 +108,8 @@ func (inj *Injector) Stalled() (since time.Duration, stalled bool) {
 
 // LostANode reports whether a scene is over, but has left a node that exits whenever it is started.
 func (inj *Injector) LostANode() bool {
-	return inj.anyStep(func(s *step) bool {
-		return s.Scene != "" && s.stage == abandoned && errors.Is(s.healErr, cluster.ErrExited)
+	return inj.faults.anyStep(func(s *step) bool {
+		return s.Scene != "" && s.stage == abandoned && errors.Is(s.attempt.healErr, cluster.ErrExited)
 	})
 }
 
@@ -118,10 +118,4 @@ func (inj *Injector) hasNotServedFor(d time.Duration) bool {
 	s := inj.service
 	overdue := s.servedSince == 0 && inj.cluster.Now() >= s.calmSince+d
 	return overdue && inj.scenes.current != nil && inj.Idle()
-}
-
-// isRoutine reports whether the step is maintenance that the store should take in its stride.
-func (s *step) isRoutine() bool {
-	_, isMaintenance := s.Fault.(nemesis.Maintenance)
-	return isMaintenance && s.IsMomentary() && s.Scene == ""
 }

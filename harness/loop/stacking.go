@@ -3,7 +3,6 @@ package loop
 import (
 	"slices"
 
-	"senkei/harness/cluster"
 	"senkei/nemesis"
 )
 
@@ -11,34 +10,39 @@ import (
 // the faults in force, so only one may be injected or healed at a time.
 
 // stacked returns the fault of s, combined with the other faults that are in force on its links.
-func (inj *Injector) stacked(s *step) nemesis.Fault {
+func (lc *lifecycle) stacked(s *step) nemesis.Fault {
 	var others []nemesis.Fault
-	for _, other := range inj.steps {
-		if other != s && other.stage == inForce && inj.shareLink(s.fault, other.fault) {
-			others = append(others, other.fault)
-		}
+	for _, other := range lc.inForceOnLinksOf(s) {
+		others = append(others, other.fault)
 	}
-	return nemesis.Stacked(s.fault, others)
+	return nemesis.Stacked(s.attempt.fault, others)
 }
 
-// isReshaping reports whether a fault on a link of f is being injected or healed.
-func (inj *Injector) isReshaping(f nemesis.Fault) bool {
-	return inj.anyStep(func(other *step) bool {
-		return (other.stage == injecting || other.stage == healing) && inj.shareLink(f, other.fault)
-	})
+// announceLinkChange tells the other faults on the links of s that those links are about to change.
+func (lc *lifecycle) announceLinkChange(s *step) {
+	for _, other := range lc.inForceOnLinksOf(s) {
+		other.probes.linkChanges++
+	}
 }
 
-// countReshaping tells the other faults on the links of s that those links are about to change.
-func (inj *Injector) countReshaping(s *step) {
-	for _, other := range inj.steps {
-		if other != s && other.stage == inForce && inj.shareLink(s.fault, other.fault) {
-			other.reshapings++
+// inForceOnLinksOf returns the attempts of the other steps whose faults are in force on the links of s.
+func (lc *lifecycle) inForceOnLinksOf(s *step) (others []*attempt) {
+	for _, other := range lc.steps {
+		isOtherFault := other != s && other.stage == inForce
+		if isOtherFault && lc.shareLink(s.attempt.fault, other.attempt.fault) {
+			others = append(others, other.attempt)
 		}
 	}
+	return others
+}
+
+// areLinksChanging reports whether a fault on a link of f is being injected or healed.
+func (lc *lifecycle) areLinksChanging(f nemesis.Fault) bool {
+	return lc.anyStep(func(other *step) bool { return other.isActing() && lc.shareLink(f, other.attempt.fault) })
 }
 
 // shareLink reports whether the faults a and b need to be coordinated.
-func (inj *Injector) shareLink(a, b nemesis.Fault) bool {
+func (lc *lifecycle) shareLink(a, b nemesis.Fault) bool {
 	first, second := a.Damage(), b.Damage()
 	if overlap(first.Shaped, second.Shaped) || overlap(first.Links, second.Links) {
 		return true
@@ -46,9 +50,10 @@ func (inj *Injector) shareLink(a, b nemesis.Fault) bool {
 
 	// A cut only hides a packet fault from its probes. In the simulator of plans, waiting for that would shift the faults
 	// of stored plans.
-	return inj.probeInterval > 0 && (overlap(first.Shaped, second.Links) || overlap(first.Links, second.Shaped))
+	cutsShapedLink := overlap(first.Shaped, second.Links) || overlap(first.Links, second.Shaped)
+	return cutsShapedLink && !lc.isSimulator()
 }
 
-func overlap(a, b []cluster.Link) bool {
-	return slices.ContainsFunc(a, func(l cluster.Link) bool { return slices.Contains(b, l) })
+func overlap[T comparable](a, b []T) bool {
+	return slices.ContainsFunc(a, func(v T) bool { return slices.Contains(b, v) })
 }

@@ -15,31 +15,27 @@ import (
 
 // isRestarting reports whether the step's fault is over, except that node n has yet to come up.
 func (s *step) isRestarting(n history.NodeID) bool {
-	switch s.fault.(type) {
+	switch s.currentFault().(type) {
 	case nemesis.Kill, nemesis.Terminate, nemesis.Power, nemesis.Crash:
-		return (s.stage == healing || s.interrupted) && slices.Contains(s.fault.Damage().Nodes, n)
+		return slices.Contains(s.damagedNodes(), n) && (s.stage == healing || s.attempt.interrupted)
 	default:
 		return false
 	}
 }
 
 // interruptRestarts marks the steps that lose nodes to s, whose injection begins.
-func (inj *Injector) interruptRestarts(s *step) {
-	for _, other := range inj.steps {
-		if other.isRestarting(s.trigger.node) && shareNode(s.fault, other.fault) {
-			other.interrupted = true
+func (lc *lifecycle) interruptRestarts(s *step) {
+	for _, other := range lc.steps {
+		if other.isRestarting(s.trigger.node) && overlap(s.damagedNodes(), other.damagedNodes()) {
+			other.attempt.interrupted = true
 		}
 	}
 }
 
 // awaitsInterrupter reports whether a later fault still has nodes that the step must restart.
-func (inj *Injector) awaitsInterrupter(s *step) bool {
-	return s.interrupted && inj.anyStep(func(other *step) bool {
-		isUnderWay := other.fault != nil && other.stage != abandoned
-		return isUnderWay && other.Begun > s.Begun && shareNode(s.fault, other.fault)
+func (lc *lifecycle) awaitsInterrupter(s *step) bool {
+	return s.attempt.interrupted && lc.anyStep(func(other *step) bool {
+		isLater := other.isActive() && other.attempt.begun > s.attempt.begun
+		return isLater && overlap(s.damagedNodes(), other.damagedNodes())
 	})
-}
-
-func shareNode(a, b nemesis.Fault) bool {
-	return slices.ContainsFunc(a.Damage().Nodes, func(n history.NodeID) bool { return slices.Contains(b.Damage().Nodes, n) })
 }

@@ -19,11 +19,6 @@ const (
 	// burstMax bounds the open operations of a burst. The cost of a check grows quickly with their number. Each client
 	// gets an equal share, so that a node that hangs cannot take them all.
 	burstMax = 40
-	// surgeTime is how long paced clients speed up, once a fault with a burst is in force. A leader that is cut off
-	// then takes the requests into its log before it steps down.
-	surgeTime = 400 * time.Millisecond
-	// cutTime is about how long it takes to cut all links of a partition.
-	cutTime = 100 * time.Millisecond
 	// oldKeysMax is how many of the latest keys are read again after a recovery.
 	oldKeysMax = 200
 	// Paced clients send so few requests that those reads would outnumber them. So they read only the keys that have
@@ -41,8 +36,11 @@ const (
 // recovery of a node, it also reads the recent keys before anything overwrites them.
 type steering struct {
 	workloads.Generator
-	loop     *Loop
-	injector *Injector
+	loop  *Loop
+	loads *loads
+	// hasNotServedFor reports whether the store has acknowledged no change for so long after the latest scene.
+	hasNotServedFor func(time.Duration) bool
+
 	canRead  bool // the workload reads single keys
 	canBurst bool
 	isPaced  bool    // the clients do not wait for answers
@@ -84,7 +82,7 @@ func (l *Loop) Steer(g workloads.Generator, w workloads.Workload, inj *Injector,
 		surge = 1 // the other checks cannot afford so many open operations
 	}
 	return &steering{
-		Generator: g, loop: l, injector: inj, surge: surge, speed: 1,
+		Generator: g, loop: l, loads: inj.loads, hasNotServedFor: inj.hasNotServedFor, surge: surge, speed: 1,
 		canRead:  slices.Contains(w.Functions, history.Read),
 		canBurst: w.Object == history.OnRegister && l.starter == nil,
 		isPaced:  l.clients.overlap > 0,
@@ -99,8 +97,8 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	if len(s.resting) > 0 {
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), s.isResting)
 	}
-	if s.injector.hasLoad(nemesis.LateReads, v.Now) || s.injector.hasLoad(nemesis.StrandedWrites, v.Now) {
-		isHeldBack := func(c workloads.Client) bool { return s.injector.admission(c.Node, v.Now) == noRequests }
+	if s.loads.hasLoad(nemesis.LateReads, v.Now) || s.loads.hasLoad(nemesis.StrandedWrites, v.Now) {
+		isHeldBack := func(c workloads.Client) bool { return s.loads.admission(c.Node, v.Now) == noRequests }
 		v.Free = slices.DeleteFunc(slices.Clone(v.Free), isHeldBack)
 
 		// Paced clients would make up for this time all at once, so their clock stops. That of other clients must not,
@@ -135,7 +133,7 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 
 // mustRead reports whether an update has to give way to a read.
 func (s *steering) mustRead(update workloads.Next, now time.Duration) bool {
-	admission := s.injector.admission(update.Client.Node, now)
+	admission := s.loads.admission(update.Client.Node, now)
 	if s.unread[update.Input.Key] || admission >= onlyReads {
 		return true
 	}
@@ -146,7 +144,7 @@ func (s *steering) mustRead(update workloads.Next, now time.Duration) bool {
 // updates wait, so that late answers are tested too.
 func (s *steering) drawFallback(c workloads.Client, v workloads.View) history.NodeID {
 	// A repetition would take a stranded write to the other side.
-	if s.loop.repeater == nil || s.injector.hasLoad(nemesis.StrandedWrites, v.Now) {
+	if s.loop.repeater == nil || s.loads.hasLoad(nemesis.StrandedWrites, v.Now) {
 		return ""
 	}
 	// A client that has just had to repeat an update does so again. Its later updates then overtake the first copy.
@@ -155,7 +153,7 @@ func (s *steering) drawFallback(c workloads.Client, v workloads.View) history.No
 	}
 
 	others := slices.DeleteFunc(slices.Clone(s.loop.cluster.Nodes()), func(n history.NodeID) bool {
-		return n == c.Node || s.injector.admission(n, v.Now) >= onlyReads
+		return n == c.Node || s.loads.admission(n, v.Now) >= onlyReads
 	})
 	if len(others) == 0 {
 		return ""
@@ -197,13 +195,12 @@ func (s *steering) nextAtStoresPace(v workloads.View) workloads.Next {
 }
 
 func (s *steering) speedAt(now time.Duration) float64 {
-	surges := func(st *step) bool { return st.hasBurst() && st.stage == inForce && now < st.from+surgeTime }
 	switch {
 	case !s.isPaced:
 		return 1
-	case len(s.open) > 0 && s.injector.hasNotServedFor(reliefDelay):
+	case len(s.open) > 0 && s.hasNotServedFor(reliefDelay):
 		return 1.0 / reliefFactor
-	case s.injector.anyStep(surges):
+	case s.loads.isSurging(now):
 		return s.surge
 	}
 	return 1
@@ -215,13 +212,14 @@ func (s *steering) isBursting(now time.Duration) bool {
 	if !s.canBurst {
 		return false
 	}
-	if s.injector.hasLoad(nemesis.Flood, now) {
+	if s.loads.hasLoad(nemesis.Flood, now) {
 		return true
 	}
-	return !s.isPaced && s.injector.anyStep(func(st *step) bool { return st.hasBurst() && st.isLoaded(now) })
+	hasBurst := s.loads.hasLoad(nemesis.Burst, now) || s.loads.hasLoad(nemesis.StrandedWrites, now)
+	return hasBurst && !s.isPaced
 }
 
-// followFaults brings the steering up to date with the injector.
+// followFaults brings the steering up to date with the loads.
 func (s *steering) followFaults(now time.Duration) {
 	if s.canBurst && !s.isPaced {
 		s.loop.clients.overlap = 0
@@ -229,11 +227,11 @@ func (s *steering) followFaults(now time.Duration) {
 			s.loop.clients.overlap = max(burstMax, len(s.loop.clients.bySlot))
 		}
 	}
-	if !s.injector.hasLoad(nemesis.IdleSessions, now) {
+	if !s.loads.hasLoad(nemesis.IdleSessions, now) {
 		clear(s.resting)
 	}
-	if s.canRead && s.injector.recoveryBegan > s.recoveredAt {
-		s.recoveredAt, s.answeredBy, s.retries = s.injector.recoveryBegan, "", map[string]int{}
+	if s.canRead && s.loads.recoveryBegan > s.recoveredAt {
+		s.recoveredAt, s.answeredBy, s.retries = s.loads.recoveryBegan, "", map[string]int{}
 		s.oldKeys = s.keysToReread()
 		clear(s.isNew)
 		for _, key := range s.changed {
@@ -269,10 +267,7 @@ func (s *steering) burstShare(now time.Duration) int {
 
 	// The links of a partition are not cut at the same instant, so the first writes that get stuck may still reach a node
 	// on the other side. Half of the stranded writes therefore come a moment later.
-	isBeingCut := func(st *step) bool {
-		return st.Load == nemesis.StrandedWrites && st.isLoaded(now) && (st.stage == waiting || now < st.Begun+cutTime)
-	}
-	if s.injector.anyStep(isBeingCut) {
+	if s.loads.isCuttingLinks(now) {
 		share /= 2
 	}
 	return max(share, 1)
@@ -352,7 +347,7 @@ func (s *steering) noteChange(op history.Op, slot int) {
 	}
 	_, hasResting := s.resting[key]
 	leavesMost := 2*(len(s.resting)+1) <= len(s.loop.clients.bySlot)
-	if !hasResting && leavesMost && op.In.F != history.Release && s.injector.hasLoad(nemesis.IdleSessions, op.End) {
+	if !hasResting && leavesMost && op.In.F != history.Release && s.loads.hasLoad(nemesis.IdleSessions, op.End) {
 		s.resting[key] = slot
 	}
 }

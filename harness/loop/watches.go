@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -37,21 +36,21 @@ type trigger struct {
 func (s *step) holdsGoroutine() bool { return s.watch != nil && len(s.awaited) == 0 }
 
 // openWatchIfDue opens a watch if the step has begun to wait for an event that needs one.
-func (inj *Injector) openWatchIfDue(s *step, now time.Duration) {
+func (lc *lifecycle) openWatchIfDue(s *step, now time.Duration) {
 	if !s.lacksWatch() || now < s.waitStart {
 		return
 	}
 
 	event := s.awaited[0]
-	watch, err := inj.newWatch(event)
+	watch, err := lc.newWatch(event)
 	if err != nil {
-		inj.failWatch(s, err)
+		lc.failWatch(s, err)
 		return
 	}
 	s.watch = watch
 
 	var node history.NodeID
-	inj.cluster.Act(&cluster.Action{
+	lc.cluster.Act(&cluster.Action{
 		Name: "wait for " + string(event),
 		Do: func(ctx context.Context) (err error) {
 			node, err = watch.Wait(ctx)
@@ -61,9 +60,9 @@ func (inj *Injector) openWatchIfDue(s *step, now time.Duration) {
 			switch {
 			case s.watch == nil: // the step is over
 			case err != nil:
-				inj.failWatch(s, err)
+				lc.failWatch(s, err)
 			default:
-				s.passEvent(node, inj.cluster.Now())
+				s.passEvent(node, lc.cluster.Now())
 			}
 			return nil
 		},
@@ -75,16 +74,16 @@ func (s *step) lacksWatch() bool {
 	return s.stage == waiting && s.watch == nil && len(s.awaited) > 0 && s.awaited[0].HasTrigger()
 }
 
-func (inj *Injector) newWatch(e nemesis.Event) (cluster.Watch, error) {
+func (lc *lifecycle) newWatch(e nemesis.Event) (cluster.Watch, error) {
 	if name, count, ok := e.Function(); ok {
-		trapper, err := cluster.As[cluster.Trapper](inj.cluster)
+		trapper, err := cluster.As[cluster.Trapper](lc.cluster)
 		if err != nil {
 			return nil, err
 		}
 		return trapper.WatchFunction(name, count)
 	}
 
-	watcher, err := cluster.As[cluster.LogWatcher](inj.cluster)
+	watcher, err := cluster.As[cluster.LogWatcher](lc.cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -97,9 +96,9 @@ func (inj *Injector) newWatch(e nemesis.Event) (cluster.Watch, error) {
 }
 
 // failWatch gives up a step, with all its repetitions, because its event cannot be seen.
-func (inj *Injector) failWatch(s *step, err error) {
-	inj.recordMiss(s, fmt.Errorf("it could not wait for %s: %w", describeEvent(s.awaited[0]), err))
-	s.reset(finished)
+func (lc *lifecycle) failWatch(s *step, err error) {
+	lc.recordMiss(s, fmt.Errorf("it could not wait for %s: %w", describeEvent(s.awaited[0]), err))
+	s.cancel()
 }
 
 // passEvent notes that a node has caused the event that the step's watch waited for.
@@ -124,9 +123,9 @@ func (s *step) releaseIfDue(now time.Duration) time.Duration {
 		return never
 	}
 
-	release := s.Begun + holdTime
-	if _, isCrash := s.fault.(nemesis.Crash); isCrash {
-		release = s.Begun + crashHoldTime
+	release := s.attempt.begun + holdTime
+	if _, isCrash := s.attempt.fault.(nemesis.Crash); isCrash {
+		release = s.attempt.begun + crashHoldTime
 	}
 	if now < release {
 		return release
@@ -163,46 +162,13 @@ func (s *step) describeTrigger() string {
 	return fmt.Sprintf("after %s reached %s", t.node, name)
 }
 
-// describeFault returns the history's text for f, which is the step's fault or a part of it.
-func (s *step) describeFault(f nemesis.Fault) string {
-	if s.Triggered == "" {
-		return f.String()
-	}
-	return f.String() + ", " + s.Triggered
-}
-
-// describeEvent names an event that has a trigger, as the object of "wait for".
-func describeEvent(e nemesis.Event) string {
-	if pattern, ok := e.Log(); ok {
-		return fmt.Sprintf("a log line with '%s'", pattern)
-	}
-	name, count, _ := e.Function()
-	if count > 1 {
-		return fmt.Sprintf("operation %d in the function %s", count, name)
-	}
-	return "the function " + name
-}
-
-// functionAdvice explains why a function that has run may not have been seen.
-const functionAdvice = "a function is seen only when it, or one that it calls, takes a lock, uses a channel, starts a " +
-	"goroutine or makes a system call"
-
-// reasonNotTriggered explains that an event with a trigger did not occur.
-func reasonNotTriggered(e nemesis.Event) error {
-	if _, isLog := e.Log(); isLog {
-		return fmt.Errorf("it waited for %s, which no node wrote meanwhile; earlier lines, such as those of the cluster's "+
-			"start, do not count. If the nodes' logs have no such line, check the pattern and the store's log level", describeEvent(e))
-	}
-	return fmt.Errorf("it waited for %s, which no node reached meanwhile; %s", describeEvent(e), functionAdvice)
-}
-
-// noteIdleStall records a miss if the step's fault is a stall in a function, and has stopped no goroutine.
-func (inj *Injector) noteIdleStall(s *step) {
-	stall, ok := s.fault.(nemesis.Stall)
+// noteIdleStall records a miss if the attempt's fault is a stall in a function, and has stopped no goroutine.
+func (lc *lifecycle) noteIdleStall(a *attempt) {
+	stall, ok := a.fault.(nemesis.Stall)
 	if !ok || stall.Function == "" {
 		return
 	}
-	trapper, err := cluster.As[cluster.Trapper](inj.cluster)
+	trapper, err := cluster.As[cluster.Trapper](lc.cluster)
 	if err != nil {
 		return
 	}
@@ -212,9 +178,6 @@ func (inj *Injector) noteIdleStall(s *step) {
 			return
 		}
 	}
-	inj.recordMiss(s, fmt.Errorf("no target reached the function meanwhile; %s", functionAdvice))
-	s.missedPoint = true
-	if i := slices.Index(inj.fired, s.id); i >= 0 {
-		inj.fired = slices.Delete(inj.fired, i, i+1)
-	}
+	lc.recordMiss(a.step, errIdleStall)
+	a.missedPoint = true
 }
