@@ -76,6 +76,8 @@ type Partition struct {
 
 	// The nodes that are not targets. Bind sets this field if Shape is Isolate or OneWay.
 	rest []history.NodeID
+	// resolved holds the targets that Bind has replaced by Groups or Links, for [HitBy].
+	resolved []history.NodeID
 }
 
 var partitionKind = Describe[Partition](Kind{
@@ -177,18 +179,20 @@ func (f Partition) bind(v View) (Partition, error) {
 	if err := f.Check(); err != nil {
 		return f, err
 	}
+
 	var err error
+	f.resolved = nil
 	switch f.Shape {
 	case Halves:
 		f.Groups, err = bindGroups(f.Groups, v)
 	case Bridge:
-		f.Groups, err = bindBridge(f.Groups, f.Targets, v)
+		f.Groups, f.resolved, err = bindBridge(f.Groups, f.Targets, v)
 		f.Targets = Targets{}
 	case Ring, Listed:
 		if f.Targets.IsZero() {
 			f.Links, err = bindRing(f.Links, v)
 		} else {
-			f.Links, err = bindLinksAmong(f.Targets, v)
+			f.Links, f.resolved, err = bindLinksAmong(f.Targets, v)
 			f.Targets = Targets{}
 		}
 	case Isolate, OneWay:

@@ -31,24 +31,29 @@ func bindGroups(groups [][]history.NodeID, v View) ([][]history.NodeID, error) {
 
 // bindBridge returns the sides of a bridge partition, in which one node keeps its links to both sides. If
 // groups is empty, that is the given bridge or a random node, and the others are split as evenly as possible.
-func bindBridge(groups [][]history.NodeID, bridge Targets, v View) ([][]history.NodeID, error) {
+// names holds the nodes of the given bridge.
+func bindBridge(groups [][]history.NodeID, bridge Targets, v View) (sides [][]history.NodeID, names []history.NodeID, err error) {
 	if len(groups) > 0 {
-		return bindGroups(groups, v)
+		sides, err = bindGroups(groups, v)
+		return sides, nil, err
 	}
 	if len(v.Nodes) < 3 {
-		return nil, errors.New("a bridge takes at least 3 nodes")
+		return nil, nil, errors.New("a bridge takes at least 3 nodes")
 	}
+
 	nodes := shuffledNodes(v)
 	if bridge.IsZero() {
 		nodes = nodes[1:]
 	} else {
-		names, err := bridge.choose(v)
+		names, err = bridge.choose(v)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		nodes = slices.DeleteFunc(nodes, func(n history.NodeID) bool { return slices.Contains(names, n) })
 	}
-	return bindGroups([][]history.NodeID{nodes[:len(nodes)/2], nodes[len(nodes)/2:]}, v)
+
+	sides, err = bindGroups([][]history.NodeID{nodes[:len(nodes)/2], nodes[len(nodes)/2:]}, v)
+	return sides, names, err
 }
 
 // bindRing returns the links to cut. If links is not empty, it returns a sorted copy of that list.
@@ -85,12 +90,12 @@ func bindRing(links []Link, v View) ([]Link, error) {
 	return links, nil
 }
 
-// bindLinksAmong returns the links from each target to each other target, sorted.
-func bindLinksAmong(t Targets, v View) ([]Link, error) {
+// bindLinksAmong returns the links from each target to each other target, sorted, and the targets' names.
+func bindLinksAmong(t Targets, v View) ([]Link, []history.NodeID, error) {
 	names, err := t.choose(v)
 	links := linksBetween(slices.Collect(slices.Chunk(names, 1))...)
 	sortLinks(links)
-	return links, err
+	return links, names, err
 }
 
 func shuffledNodes(v View) []history.NodeID {

@@ -393,8 +393,13 @@ func asStrings[S ~string](all []S) []string {
 }
 
 // HitBy returns the names of f's target nodes. Call it on the result of Fault.Bind. It returns nil if f has
-// no Targets field.
-func HitBy(f Fault) []history.NodeID { return targetsOf(f).Names }
+// no targets, like a partition into halves.
+func HitBy(f Fault) []history.NodeID {
+	if p, ok := f.(Partition); ok && p.Targets.IsZero() {
+		return slices.Sorted(slices.Values(p.resolved))
+	}
+	return targetsOf(f).Names
+}
 
 func targetsOf(f Fault) Targets {
 	field := reflect.Indirect(reflect.ValueOf(f)).FieldByName("Targets")
