@@ -92,23 +92,32 @@ const (
 	latencyNoise = 10 * time.Millisecond
 	// probeSpreadMax bounds the time over which a probe spreads its packets.
 	probeSpreadMax = 2 * time.Second
+	// measurableDelayMax is the longest delay whose packets a probe waits for. A longer one counts as seen once the
+	// link has been silent for silenceWait.
+	measurableDelayMax = 4 * time.Second
+	silenceWait        = time.Second
 )
+
+// outlastsProbes reports whether t may hold packets for longer than a probe waits.
+func outlastsProbes(t cluster.Traffic) bool { return t.Delay+t.Jitter > measurableDelayMax }
 
 // Probe measures the links' latency, and compares it with the delays that the fault adds. This works only if the
 // links' normal latency is lower. Otherwise a healed link still looks delayed.
 func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	t := f.traffic()
 	least := t.Delay + t.Jitter/100
-	test := cluster.LinkTest{Packets: 9, Wait: min(t.Delay+t.Jitter, 4*time.Second) + probeWait}
+	test := cluster.LinkTest{Packets: 9, Wait: t.Delay + t.Jitter + probeWait}
+	if outlastsProbes(t) {
+		test.Wait = silenceWait
+	}
 
 	if want == Healed {
-		// With much jitter, even a healthy link is slower than the least delay.
-		typical := t.Delay + t.Jitter/2
-		return f.probeLatency(ctx, c, test, Healed, max(least, min(typical, latencyNoise)))
+		// Even a healthy link may be slower than the least delay.
+		return f.probeLatency(ctx, c, test, Healed, max(least, latencyNoise))
 	}
 
 	saw, err := f.probeLatency(ctx, c, test, InForce, least)
-	mayLookHealthy := f.Jitter > f.Delay || f.Distribution == cluster.Pareto
+	mayLookHealthy := f.Jitter > f.Delay || f.Distribution == cluster.Pareto || outlastsProbes(t)
 	if !mayLookHealthy || !errors.Is(err, ErrProbeMismatch) {
 		return saw, err
 	}
@@ -119,13 +128,17 @@ func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 	return f.probeLatency(ctx, c, test, InForce, t.Delay+min(t.Jitter/500, delayMin))
 }
 
-// probeLatency takes a link for delayed if its median latency reaches the threshold.
+// probeLatency takes a link for delayed if its median latency reaches the threshold, or if the delay explains its
+// silence.
 func (f Delay) probeLatency(
 	ctx context.Context, c cluster.Cluster, test cluster.LinkTest, want Wanted, threshold time.Duration,
 ) (string, error) {
 	matches := func(r cluster.LinkResult) bool {
+		if r.Heard == 0 {
+			return want == InForce && outlastsProbes(f.traffic())
+		}
 		isDelayed := r.Delay >= threshold
-		return r.Heard > 0 && isDelayed == bool(want)
+		return isDelayed == bool(want)
 	}
 	return probeLinks(ctx, c, f.boundLinks, test, matches, want, want.choose("at least ", "less than ")+threshold.String())
 }

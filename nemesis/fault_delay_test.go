@@ -68,10 +68,30 @@ func TestJitterAboveTheDelayIsConfirmed(t *testing.T) {
 func TestAHealedLinkMayBeSlowerThanTheLeastDelay(t *testing.T) {
 	for _, jitter := range []time.Duration{2 * time.Millisecond, 100 * time.Millisecond} {
 		f := delayOnFourLinks(2*time.Millisecond, jitter)
-		_, err := Confirm(t.Context(), delayedLinks{latency: 1500 * time.Microsecond}, f, Healed)
+		_, err := Confirm(t.Context(), delayedLinks{latency: 5 * time.Millisecond}, f, Healed)
 		require.NoError(t, err)
 
-		_, err = Confirm(t.Context(), delayedLinks{latency: jitter}, f, Healed)
+		_, err = Confirm(t.Context(), delayedLinks{latency: latencyNoise}, f, Healed)
 		require.ErrorIs(t, err, ErrProbeMismatch)
 	}
+}
+
+func TestSilenceConfirmsOnlyALongDelay(t *testing.T) {
+	silent := shapedNetwork{links: map[cluster.Link]cluster.Traffic{{}: {Delay: time.Hour}}}
+	healthy := shapedNetwork{}
+	isSeen := func(c cluster.Cluster, f Fault, want Wanted) bool {
+		_, err := Confirm(t.Context(), c, f, want)
+		return err == nil
+	}
+
+	long := delayOnFourLinks(5*time.Second, 0)
+	for _, f := range []Fault{
+		long, delayOnFourLinks(delayMin, delayMax), Traffic{Route: long.Route, Delay: long.Delay, Duplicate: 10},
+	} {
+		require.True(t, isSeen(silent, f, InForce), "%s", f)
+		require.False(t, isSeen(silent, f, Healed), "%s", f)
+		require.False(t, isSeen(healthy, f, InForce), "%s", f)
+		require.True(t, isSeen(healthy, f, Healed), "%s", f)
+	}
+	require.False(t, isSeen(silent, delayOnFourLinks(measurableDelayMax, 0), InForce))
 }

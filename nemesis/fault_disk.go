@@ -182,7 +182,7 @@ func (f Disk) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string
 			}
 			if want == Healed {
 				broken := is.Write != nil || is.Sync != nil || is.Hangs
-				stillSlow := f.Trouble == cluster.DiskSlow && is.Took >= slowSync
+				stillSlow := f.Trouble == cluster.DiskSlow && is.Took >= max(slowSync, time.Duration(f.Delay))
 				return saw, broken || stillSlow, err
 			}
 			return saw, f.isDetectedBy(is), err

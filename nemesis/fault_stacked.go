@@ -128,9 +128,14 @@ func (s stacked) Inject(ctx context.Context, c cluster.Cluster) error {
 func (s stacked) Heal(ctx context.Context, c cluster.Cluster) error {
 	return With(c, "heal "+s.String(), func(shaper cluster.Shaper) (err error) {
 		for _, g := range s.groups {
-			if g.below == (cluster.Traffic{}) {
+			// Only Unshape releases held packets, which could block the links for a minute. But a link that the
+			// other faults block must not open even for a moment.
+			isShared := g.below != cluster.Traffic{}
+			mustRelease := outlastsProbes(s.own.shaping) && !blocksLinks(g.below)
+			if !isShared || mustRelease {
 				err = shaper.Unshape(ctx, g.links)
-			} else {
+			}
+			if isShared && err == nil {
 				err = shaper.Shape(ctx, g.links, g.below)
 			}
 			if err != nil {
@@ -139,6 +144,11 @@ func (s stacked) Heal(ctx context.Context, c cluster.Cluster) error {
 		}
 		return nil
 	})
+}
+
+// blocksLinks reports whether t may keep all packets from arriving.
+func blocksLinks(t cluster.Traffic) bool {
+	return t.Reset || addPercent(t.Loss, t.Corrupt) == 100 || outlastsProbes(t)
 }
 
 // Probe looks for the sum of the faults. After the healing, it looks for the other faults, and checks that the fault's
@@ -179,14 +189,15 @@ func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 
 // distinctEffects returns the effects by which a probe can tell a link with own and below from one with only below.
 func distinctEffects(own, below cluster.Traffic) cluster.Traffic {
-	// Lost, limited or reordered packets can pass for almost any effect. A plain delay passes only for a delay.
+	// Lost, limited or reordered packets can pass for almost any effect. A plain delay passes only for a delay,
+	// unless it is so long that no test packet arrives.
 	plainDelay := cluster.Traffic{Delay: below.Delay, Jitter: below.Jitter, Distribution: below.Distribution}
-	if below != plainDelay {
+	if below != plainDelay || outlastsProbes(below) {
 		return cluster.Traffic{}
 	}
 
 	sum := addTraffic(below, own)
-	if below != (cluster.Traffic{}) && own.Delay <= below.Jitter {
+	if below != (cluster.Traffic{}) && own.Delay <= below.Jitter+latencyNoise {
 		sum.Delay, sum.Jitter = 0, 0
 	}
 	return sum
@@ -200,6 +211,8 @@ func effectsOf(t cluster.Traffic, r Route) []Probed {
 		return []Probed{Reset{r}}
 	case t.Loss == 100:
 		return []Probed{Loss{r, t.Loss}}
+	case outlastsProbes(t):
+		t = cluster.Traffic{Delay: t.Delay, Jitter: t.Jitter, Distribution: t.Distribution}
 	case t.Corrupt == 100:
 		return []Probed{Corrupt{r, t.Corrupt}}
 	case t.Flap > 0:
@@ -225,7 +238,9 @@ const (
 )
 
 func (p patientTester) TestLinks(ctx context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
-	t.Wait = min(t.Wait+p.traffic.Delay+p.traffic.Jitter, linkTestWaitMax)
+	if !outlastsProbes(p.traffic) {
+		t.Wait = min(t.Wait+p.traffic.Delay+p.traffic.Jitter, linkTestWaitMax)
+	}
 	if lost := addPercent(p.traffic.Loss, p.traffic.Corrupt); lost < 100 {
 		// Send more than would make up for the loss on average, because every link must pass.
 		t.Packets = min(t.Packets*(100+lost)/(100-lost), linkTestPacketsMax)

@@ -105,9 +105,11 @@ func (f Traffic) shape() cluster.Traffic {
 	}
 }
 
-// Probe probes each effect in the same way as the corresponding single-effect fault.
+// Probe probes each effect like the corresponding single-effect fault. The effects can hide each other, just as those
+// of [Stacked] faults can.
 func (f Traffic) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	return probeEach(f.singleEffects(), func(way Probed) (string, error) { return way.Probe(ctx, c, want) })
+	f.shaping = f.shape() // so that an unbound fault fails
+	return stacked{Fault: f, own: f.Route, groups: []linkGroup{{links: f.boundLinks}}}.Probe(ctx, c, want)
 }
 
 // singleEffects splits f into simpler faults, such as one Loss and one Delay, so that Traffic.Probe can confirm
