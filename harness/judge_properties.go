@@ -256,8 +256,8 @@ func expectations(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(r.haltCheck(applied).Guard(expect.Property{
-			Expected: r.Test.Expect, Observations: seen, Periods: periods, Applied: applied, Roles: r.Test.Roles,
-			Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults,
+			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
+			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults,
 		}))
 	}
 }

@@ -43,7 +43,7 @@ type poller struct {
 	leaders  bool                                                                // whether polls name a leader
 	recorder loop.Recorder
 	log      *observationLog
-	onPoll   func([]cluster.Status, time.Duration) // called after each poll
+	onPoll   func([]cluster.Status, time.Duration) // called after each poll, with terms that only rise
 	pauseMax func() time.Duration                  // how long the next pause may be
 	timeout  func() time.Duration                  // of the next poll
 
@@ -52,6 +52,7 @@ type poller struct {
 	prober     cluster.Prober
 
 	terms       syntheticTerms
+	tracker     leaderTracker
 	polling     bool
 	next        time.Duration
 	pause       time.Duration        // between the latest poll and the next
@@ -61,7 +62,7 @@ type poller struct {
 	silent      []string             // nodes that did not answer the latest poll
 	leader      history.NodeID       // the latest leader, which may be down by now
 	stillLeads  bool                 // it claimed to lead in the latest poll
-	term        uint64               // highest term in which a leader was seen
+	term        uint64               // that leader's term
 	recoveredAt time.Duration        // start of the latest poll in which all nodes followed one leader, or served
 	equalAt     time.Duration        // start of the latest poll in which all logs were equal
 	began       time.Duration
@@ -173,6 +174,7 @@ func (p *poller) finishPoll(error) error {
 	p.answers = slices.DeleteFunc(p.answers, func(o expect.Observation) bool { return slices.Contains(p.crashed, o.Node) })
 	p.unready = slices.DeleteFunc(p.unready, func(n string) bool { return slices.Contains(p.crashed, history.NodeID(n)) })
 
+	isNewLeader := p.tracker.add(p.answers)
 	var newest cluster.Status
 	var answers []cluster.Status
 	p.silent = slices.Clone(p.unready)
@@ -181,7 +183,7 @@ func (p *poller) finishPoll(error) error {
 			p.silent = append(p.silent, string(s.Node))
 			continue
 		}
-		answers = append(answers, s.Status)
+		answers = append(answers, p.tracker.withRisingTerm(s).Status)
 		if s.Leads && s.Term > newest.Term {
 			newest = s.Status
 		}
@@ -200,9 +202,8 @@ func (p *poller) finishPoll(error) error {
 	}
 	p.previous, p.next = p.answers, now+p.pause
 
-	isNewLeader := newest.Leads && newest.Term > p.term
 	if isNewLeader {
-		p.leader, p.term = newest.Node, newest.Term
+		p.leader, p.term = p.tracker.leader.node, p.tracker.leader.term
 	}
 	p.stillLeads = slices.ContainsFunc(answers, func(s cluster.Status) bool { return s.Node == p.leader && s.Leads })
 	if !isNewLeader {
