@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/history"
+	"senkei/nemesis"
 	"senkei/workloads"
 )
 
@@ -86,6 +87,11 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 
 		v, _ = judge(Test{Promised: consistency.Eventual, Recover: Duration(time.Hour)}, history.OK, c.stale)
 		require.Equal(t, checker.Unknown, v.Status, "%s: the store has more time", c.workload)
+
+		unhealed := eventual
+		unhealed.Deviations = []nemesis.Deviation{{Cause: nemesis.FaultUnconfirmed, Kind: "partition", To: time.Minute}}
+		v, _ = judge(unhealed, history.OK, c.stale)
+		require.Equal(t, checker.Unknown, v.Status, "%s: a partition may have kept the replicas apart", c.workload)
 
 		if c.workload != "counter" { // a counter's read does not show which adds it counts
 			v, _ = judge(eventual, history.Unknown, c.stale)

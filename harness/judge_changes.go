@@ -68,7 +68,7 @@ func (p promisedLog) Scan(keys iter.Seq2[string, []history.Op], faults []history
 		v = promise.ScanBetweenOutages(p.Log, t.outagePeriods(), keys, faults)
 	}
 
-	crashed := slices.ContainsFunc(faults, func(f history.Span) bool { return promise.IsCrash(f.Kind, t.Defined) })
+	crashed := len(t.crashFinder().Among(faults)) > 0
 	mayRewrite := t.guarantees().IsWeak() || t.Crash == KeepsAcknowledged && crashed
 	if v.Status == checker.Invalid && mayRewrite {
 		v = unproved("%s, which the store's promise may allow: %s", v.Summary, v.Reason)

@@ -83,7 +83,7 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{logsProperty, func() checker.Verdict {
-			return r.checkLines(forbidden, allowed, excusedNodes(applied, r.Test.HeldStarts))
+			return r.checkLines(forbidden, allowed, excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts))
 		}})
 	}
 }
@@ -117,9 +117,9 @@ func (r Recorded) checkLines(
 	return verdict
 }
 
-// excusedNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] hit them,
-// or because a role that they need went away while they were starting.
-func excusedNodes(applied nemesis.Schedule, held []cluster.HeldStart) map[history.NodeID]bool {
+// excusedNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] may have
+// hit them, or because a role that they need went away while they were starting.
+func excusedNodes(applied nemesis.Schedule, deviations []nemesis.Deviation, held []cluster.HeldStart) map[history.NodeID]bool {
 	hit := map[history.NodeID]bool{}
 	for _, h := range held {
 		if h.Exits > 0 {
@@ -129,6 +129,13 @@ func excusedNodes(applied nemesis.Schedule, held []cluster.HeldStart) map[histor
 	for _, s := range applied {
 		if !nemesis.Survivable(s.Fault) {
 			for _, n := range nemesis.HitBy(s.Fault) {
+				hit[n] = true
+			}
+		}
+	}
+	for _, d := range deviations {
+		if d.Unsurvivable {
+			for _, n := range d.Targets {
 				hit[n] = true
 			}
 		}

@@ -58,16 +58,22 @@ func outagesOf(t Test) []Outage {
 	return t.Outages
 }
 
-// outages returns the periods of the run in which a whole role was down, whether a fault had stopped its nodes, they
+// recordOutages records the periods of the run in which a whole role was down, whether a fault had stopped its nodes, they
 // were waiting for another role, or they had exited.
-func (r *run) outages() []Outage {
+func (r *run) recordOutages() {
 	down := withHeldStarts(r.injector.Applied(), r.outcome.HeldStarts)
 	if r.inspector != nil {
 		for _, exit := range r.inspector.exits {
 			down = append(down, asKill(exit.Node, exit.From, exit.To))
 		}
 	}
-	return findOutages(down, r.test.roles())
+
+	// A loss of data in an outage that may not have happened proves nothing either way.
+	mayBeDown := append(asPendingKills(r.test.unconfirmedCrashes(r.outcome.Deviations)), down...)
+	r.outcome.Outages = findOutages(mayBeDown, r.test.roles())
+	if len(r.outcome.Outages) > len(findOutages(down, r.test.roles())) {
+		r.note(problemNote, "a fault that was not confirmed may have stopped all nodes, and the store keeps nothing on disk")
+	}
 }
 
 // asKill returns a step that stands for a period in which node n was down for another reason.
@@ -106,7 +112,7 @@ func (t Test) promiseFor(p checker.Property) promise.Promise {
 		ignoresTime = !level.Implies(isolation.StrongSnapshotIsolation)
 	}
 	if pr.MayLag() || ignoresTime && t.mustRecover() {
-		pr.Lag = t.RecoveryTime()
+		pr.Lag = t.settleTime()
 	}
 	return pr
 }
@@ -129,7 +135,7 @@ func (t Test) level() isolation.Level {
 // convergence returns a weaker property to check in place of p, for a store that promises only eventual
 // consistency. It returns nil for other stores, or if p has no weaker form.
 func (t Test) convergence(p checker.Property) checker.Property {
-	return t.guarantees().Convergence(p, t.RecoveryTime())
+	return t.guarantees().Convergence(p, t.settleTime())
 }
 
 // origins returns the property that a store whose replicas may lag has under any promise, also one that has no model for
@@ -143,7 +149,7 @@ func (t Test) origins(w workloads.Workload) checker.Property {
 
 // promiseChecker returns a checker for the run's history h, and the workload's property p.
 func (t Test) promiseChecker(h *judge.History, p checker.Property) promise.Checker {
-	c := promise.Checker{History: h, Promise: t.promiseFor(p), Nodes: t.survivingClientNodes(), Defined: t.Defined}
+	c := promise.Checker{History: h, Promise: t.promiseFor(p), Nodes: t.survivingClientNodes(), Crashes: t.crashFinder()}
 	if t.AsksLeader && len(h.Leaders) > 0 { // clients read only from the last leader, so check only that node
 		c.Nodes = []history.NodeID{h.Leaders[len(h.Leaders)-1].Node}
 	}
@@ -166,7 +172,7 @@ func (t Test) adaptWorkload(w workloads.Workload) workloads.Workload {
 	if w.Object == history.OnStore {
 		w = w.At(t.level())
 		p := promise.Transactions{
-			Property: w.Property, MayRollBack: t.Crash == KeepsAcknowledged, MayLag: t.guarantees().MayLag(), Defined: t.Defined,
+			Property: w.Property, MayRollBack: t.Crash == KeepsAcknowledged, MayLag: t.guarantees().MayLag(), Crashes: t.crashFinder(),
 		}
 		if t.level() == "" && t.guarantees().IsWeak() {
 			p.Weak = t.Promised

@@ -99,7 +99,8 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		// A node exited on its own or did not come back in time, or its failure to start is in doubt.
 		{watchCheck, nodesStayUp},
 
-		// The run shows too little to decide an expectation of the schedule, as when its fault was not injected.
+		// The run shows too little to decide an expectation of the schedule, as when its fault was not injected. Or
+		// the expectation failed, but a fault that was unconfirmed, late or skipped may be the cause.
 		{generalCheck, withoutWatches(expectations(kinds))},
 
 		// A healthy majority accepted no write for longer than the time to recover, the faults left a majority for
@@ -257,7 +258,7 @@ func expectations(kinds nemesis.Table) RunProperty {
 		}
 		return asProperty(r.haltCheck(applied).Guard(expect.Property{
 			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
-			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults,
+			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
 		}))
 	}
 }
@@ -280,11 +281,15 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
+
+		altersMembers := func(d nemesis.Deviation) bool { return d.AltersMembers }
+		knowsMajority := r.Test.Observed.Voters && !slices.ContainsFunc(r.Test.Deviations, altersMembers)
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.maySkipFaults(),
 			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
-			Voters: r.Test.Observed.Voters && len(r.Test.Problems) == 0,
+			Voters:      knowsMajority && len(r.Test.Problems) == 0,
+			Unconfirmed: asPendingKills(unconfirmed(r.Test.Deviations)),
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}
 }
@@ -372,7 +377,7 @@ func noCrashes(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{"no server crashed", func() checker.Verdict {
-			return r.checkNoCrashes(excusedNodes(applied, r.Test.HeldStarts), allowed)
+			return r.checkNoCrashes(excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts), allowed)
 		}})
 	}
 }

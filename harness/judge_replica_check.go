@@ -80,7 +80,7 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 func (p replicaProperty) faultMayLast() bool {
 	unconfirmed := func(d nemesis.Definition) bool { return !d.Confirmed || d.Momentary }
 	return p.test.Healed == 0 || slices.ContainsFunc(p.test.opaqueFaults(), unconfirmed) ||
-		len(excusedNodes(p.applied, p.test.HeldStarts)) > 0 || len(p.test.Recovery.Down) > 0
+		len(excusedNodes(p.applied, p.test.Deviations, p.test.HeldStarts)) > 0 || len(p.test.Recovery.Down) > 0
 }
 
 // doubt returns the earliest reason why correct replicas may differ.
@@ -90,6 +90,9 @@ func (p replicaProperty) doubt(faults []history.Span) replicas.Doubt {
 	}
 	if len(p.test.Outages) > 0 {
 		return replicas.Doubt{Why: "it keeps nothing on disk, and all its nodes were down"}
+	}
+	if slices.ContainsFunc(p.test.Deviations, func(d nemesis.Deviation) bool { return d.AltersReplicas }) {
+		return replicas.Doubt{Why: "a fault that was not confirmed may have changed a node's data or version"}
 	}
 	for _, f := range faults {
 		for _, step := range p.applied {
@@ -117,5 +120,5 @@ func (r *run) replicasHaveDiverged() bool {
 	if r.sampler == nil || !r.sampler.comparison.Violated() {
 		return false
 	}
-	return !slices.ContainsFunc(r.injector.Applied(), func(s nemesis.Step) bool { return excuseForDifference(s) != "" })
+	return !slices.ContainsFunc(r.injector.Attempted(), func(s nemesis.Step) bool { return excuseForDifference(s) != "" })
 }

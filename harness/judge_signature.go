@@ -100,7 +100,7 @@ func (d Dir) sign(r *Result, t Test, lookup func(key string) ([]history.Op, erro
 			ofNodes = append(ofNodes, t.exitFailures(v, ofNodes)...)
 		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
 		case v.Kind == recovery.Crashed || v.Kind == forbiddenLine || v.Kind == assertions.Failed:
-			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied, t.HeldStarts))...)
+			ofNodes = append(ofNodes, d.loggedFailures(t, v, excusedNodes(applied, t.Deviations, t.HeldStarts))...)
 		case isOutage(v.Kind):
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
 		case v.Kind == recovery.WrongAnswer && probe.extended != nil:

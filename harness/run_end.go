@@ -102,8 +102,9 @@ func (r *run) finish(sys cluster.System) {
 	}
 	r.note(unhealed, r.injector.Unhealed()...)
 
+	r.outcome.Deviations = r.injector.Deviations()
 	if r.test.Crash == KeepsNothing {
-		r.outcome.Outages = r.outages()
+		r.recordOutages()
 	}
 	r.outcome.Missed = r.injector.Missed()
 	r.outcome.Bypass = r.injector.Bypass()

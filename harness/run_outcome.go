@@ -10,6 +10,7 @@ import (
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/harness/recovery"
+	"senkei/nemesis"
 )
 
 // outcome holds everything that a run finds out. The run never changes its [Test], but fills an outcome, which
@@ -35,6 +36,7 @@ type outcome struct {
 	Fired                                             []int
 	Played, Missed, Unanswered, DisksUnused, Untested []string
 	PartialFaults                                     []time.Duration
+	Deviations                                        []nemesis.Deviation
 	Bypass                                            string
 	Outages                                           []Outage
 	Compactions                                       []history.Period

@@ -45,6 +45,8 @@ type Availability struct {
 	// ProgramStartTimeout is how long client programs may take for their first answer, before their silence counts as
 	// a gap in service.
 	ProgramStartTimeout time.Duration
+	// Unconfirmed holds the faults that may have been in force besides Applied, each from its Begun to its At.
+	Unconfirmed nemesis.Schedule
 }
 
 // writeWithoutQuorum is the kind of the only violation of [Availability].
@@ -56,7 +58,8 @@ func (Availability) Name() string { return "availability" }
 func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
 	s := a.collectStats(keys)
 	stalled := sumStalls(a.Observations, s.ended.markUnobserved)
-	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s), Outages: s.outages(a.Applied)}
+	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s)}
+	e.Outages = s.outages(slices.Concat(a.Applied, a.Unconfirmed))
 	e.Recoveries = s.recoveries(e.Outages)
 	e.Caveats = s.neverRecovered()
 	if a.leaderSpared() {

@@ -66,6 +66,9 @@ type Property struct {
 	Lasting []string
 	// Partial holds the times of the faults that are only a part of a failed injection. Nothing is expected of them.
 	Partial []time.Duration
+	// Deviations holds the periods in which the faults were not as scheduled. An expectation that fails because of one
+	// is Unknown.
+	Deviations []nemesis.Deviation
 }
 
 // Name returns "expectations", the name under which the verdict is reported.
@@ -84,7 +87,7 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	terms := termsFor(p.Roles.For(nil))
 	var parts []checker.Verdict
 	for _, e := range p.Expected {
-		parts = append(parts, e.check(runData{p.Observations, keys, faults, p.Periods, p.Applied, terms, p.Lasting})...)
+		parts = append(parts, e.check(runData{p.Observations, keys, faults, p.Periods, p.Applied, terms, p.Lasting, p.Deviations})...)
 	}
 	return checker.Merge(Name, parts...)
 }
@@ -110,6 +113,14 @@ func (e Expectation) check(seen runData) []checker.Verdict {
 		if known {
 			v = judge(e, seen, window)
 		}
+
+		// checkRecovery looks for deviations itself, because its deadlines are not those of the window.
+		if v.Status == checker.Invalid && e.Of != nemesis.ExpectRecovery {
+			if deviation := e.describeDeviation(seen, window); deviation != "" {
+				v = unknown("%s, but %s", v.Reason, deviation)
+			}
+		}
+
 		v.Property = fmt.Sprintf("%s, step %d (%s)", e.Expectation, e.Step, window.Text)
 		if v.Status == checker.Invalid {
 			v.Kind = missed
@@ -177,6 +188,7 @@ type runData struct {
 	applied      nemesis.Schedule
 	terms        healthTerms
 	lasting      []string // see Property.Lasting
+	deviations   []nemesis.Deviation
 }
 
 // withoutCrashedNodes returns r without the polls of the nodes that never came back.

@@ -71,7 +71,7 @@ func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles 
 
 // WithPeriods returns a with the Periods that follow from its faults and the nodes' downtimes, up to a.ClientsEnd.
 func (a Availability) WithPeriods(downtimes []Downtime) Availability {
-	a.Periods = findPeriods(a.Applied, downtimes, a.Roles.For(a.Nodes), a.ClientsEnd, probablyLost)
+	a.Periods = findPeriods(slices.Concat(a.Applied, a.Unconfirmed), downtimes, a.Roles.For(a.Nodes), a.ClientsEnd, probablyLost)
 	return a
 }
 

@@ -34,6 +34,7 @@ type attempt struct {
 	healed    time.Duration // when the healing was confirmed
 
 	// The injection.
+	isRetry     bool // the previous attempt timed out
 	injectErr   error
 	part        nemesis.Fault // the part of a failed injection that is known to have taken effect; may be nil
 	missedPoint bool          // the fault did not meet its crash point, or the function that it stalls
@@ -49,11 +50,13 @@ type attempt struct {
 	healErr      error         // of the latest try
 	healDeadline time.Duration // 0 until a try fails
 	interrupted  bool          // a later fault took over nodes that this one was restarting; see start_up_faults.go
+	// runtimeFailedToHeal is set if a try failed for another reason than a node that exited or stayed silent.
+	runtimeFailedToHeal bool
 }
 
 func newAttempt(s *step, bound nemesis.Fault, leader history.NodeID, now time.Duration) *attempt {
 	return &attempt{
-		step: s, fault: bound, targets: nemesis.HitBy(bound),
+		step: s, fault: bound, targets: nemesis.HitBy(bound), isRetry: s.injectErr != nil,
 		leader: leader, guess: s.Guess, triggered: s.describeTrigger(),
 		begun: now, injected: never, ended: never, healBegan: never, healed: never,
 	}

@@ -31,6 +31,10 @@ import (
 // Each pass from injecting onwards is one [attempt]. Between injecting and finished, the fault may be affecting the
 // cluster, whether or not it was confirmed. So its targets stay occupied, and it is always healed.
 //
+// Only the time in force counts as a test of the store, and a run is unknown if a kind of fault that it was asked for
+// never got there. But a fault that failed at any stage never counts as absent. The checks get its time from
+// [Injector.Deviations]: it excuses whatever the fault would, and an expectation that it may have upset is unknown.
+//
 // A store that promises only crash-stop has one shortcut: its kills are never healed; see [lifecycle.leaveCrashed].
 
 // stage says how far a step has got. The code compares stages, so the order of the constants matters.
@@ -351,6 +355,9 @@ func (lc *lifecycle) failHealing(s *step, failure error, now time.Duration) erro
 	a := s.attempt
 	shouldRetry := lc.shouldRetryHealing(a, failure, now)
 	a.healErr = failure
+	if !errors.Is(failure, cluster.ErrExited) && !errors.Is(failure, cluster.ErrSilent) {
+		a.runtimeFailedToHeal = true
+	}
 
 	if shouldRetry {
 		a.healDeadline = cmp.Or(a.healDeadline, now+healTimeout)
@@ -435,6 +442,8 @@ func (lc *lifecycle) stop() {
 			s.For, s.Onset = 0, 0
 		case inForce:
 			s.at = 0
+		case unhealed:
+			s.at = min(s.at, lc.cluster.Now()+healRetryInterval) // one that has vanished need not wait for its time
 		}
 	}
 	lc.withdraw(lc.steps)

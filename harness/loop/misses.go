@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"senkei/history"
 	"senkei/nemesis"
 )
 
@@ -18,6 +19,8 @@ type miss struct {
 	fault nemesis.Fault // with its targets, if it got any
 	part  nemesis.Fault // the part that took effect all the same; may be nil
 	why   error
+	// period is when the fault should have been in force, at most.
+	period history.Period
 
 	// If due is not 0, the step began only so many of the repetitions that were due.
 	begun, due int
@@ -30,7 +33,12 @@ func (lc *lifecycle) recordPartialMiss(s *step, part nemesis.Fault, why error) {
 	if s.isRoutine() && s.repetition > 0 { // other faults often get in its way; the history has each failure
 		return
 	}
-	lc.misses = append(lc.misses, miss{step: s, fault: s.currentFault(), part: part, why: why})
+	lc.addMiss(miss{step: s, fault: s.currentFault(), part: part, why: why})
+}
+
+func (lc *lifecycle) addMiss(m miss) {
+	m.period = history.Period{From: m.step.plannedStart(), To: lc.cluster.Now() + m.step.For}
+	lc.misses = append(lc.misses, m)
 }
 
 // recordBindFailure records that the injector has given up on finding targets for s.
@@ -85,5 +93,5 @@ func (lc *lifecycle) recordMissedRepetitions(s *step, begun, due int, why error)
 	if begun >= due || isBackground {
 		return
 	}
-	lc.misses = append(lc.misses, miss{step: s, fault: s.Fault, why: why, begun: begun, due: due})
+	lc.addMiss(miss{step: s, fault: s.Fault, why: why, begun: begun, due: due})
 }

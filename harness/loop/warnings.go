@@ -54,11 +54,16 @@ func (m miss) String() string {
 	return what + ": " + strings.TrimPrefix(m.why.Error(), m.fault.String()+": ")
 }
 
-// Unobserved describes the faults that a probe failed to observe while they should have been in force.
+// Unobserved describes the faults that a probe failed to observe while they may have been in force.
 func (inj *Injector) Unobserved() (texts []string) {
 	described := map[*step]bool{}
 	for _, a := range inj.faults.attempts {
-		if a.unobserved.err != nil && !described[a.step] {
+		end := min(a.healed, inj.cluster.Now())
+		switch {
+		case a.injectErr != nil && a.isSlow(a.begun, end):
+			texts = append(texts, fmt.Sprintf("Step %d was not confirmed, but may have been in force from %v to %v.",
+				a.step.writtenNumber(), a.begun.Round(time.Millisecond), end.Round(time.Millisecond)))
+		case a.unobserved.err != nil && !described[a.step]:
 			described[a.step] = true
 			texts = append(texts, fmt.Sprintf("Step %d may not have held throughout: at %v, %v",
 				a.step.writtenNumber(), a.unobserved.at.Round(time.Millisecond), a.unobserved.err))

@@ -69,7 +69,7 @@ func (c Checker) CheckConvergence(ctx context.Context, p checker.Property, lim c
 //   - A node crashed during the run.
 //   - One of the operations that prove the violation has an unknown outcome.
 func (c Checker) mayBeRollback(core *checker.Core) bool {
-	crashed := len(crashesAmong(c.Faults, c.Defined)) > 0
+	crashed := len(c.Crashes.Among(c.Faults)) > 0
 	unacknowledged := slices.ContainsFunc(core.Ops, func(op history.Op) bool { return op.Outcome == history.Unknown })
 	return c.Crash == KeepsAcknowledged && crashed && unacknowledged
 }

@@ -16,9 +16,9 @@ func TestUsersOwnCrashMayExplainDivergence(t *testing.T) {
 	c := Checker{
 		History: judge.Hold(history.History{Faults: []history.Span{{Kind: "reboot"}}}),
 		Promise: Promise{Crash: KeepsAcknowledged},
-		Defined: []nemesis.Definition{{Name: "reboot"}},
+		Crashes: CrashFinder{Defined: []nemesis.Definition{{Name: "reboot"}}},
 	}
 	require.False(t, c.mayBeRollback(core))
-	c.Defined[0].Effect = nemesis.Crashes
+	c.Crashes.Defined[0].Effect = nemesis.Crashes
 	require.True(t, c.mayBeRollback(core))
 }

@@ -30,7 +30,6 @@ import (
 	"senkei/internal/check/changes"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/violation"
-	"senkei/nemesis"
 )
 
 // These are the values of Promise.Crash. Each names a kind of data loss that the store is allowed. By
@@ -74,8 +73,8 @@ type Checker struct {
 	*judge.History
 	Promise
 	Nodes   []history.NodeID
-	Outages []Outage             // in time order; set only for KeepsNothing
-	Defined []nemesis.Definition // the user's own kinds of fault
+	Outages []Outage // in time order; set only for KeepsNothing
+	Crashes CrashFinder
 	// Later returns the operations on a key that followed the history; see [durability.Replicas]. It may be nil.
 	Later func(key string) []history.Op
 }
@@ -100,7 +99,7 @@ func (c Checker) CheckProperty(
 	strict, operations := c.Check(ctx, p, lim), c.Lookup()
 	keyed, isKeyed := p.(checker.Keyed)
 	if isKeyed && strict.Status == checker.Invalid && c.mayHaveRolledBack() {
-		strict = c.recheck(ctx, rollbackProperty{keyed, c.Defined}, strict, lim, operations)
+		strict = c.recheck(ctx, rollbackProperty{keyed, c.Crashes}, strict, lim, operations)
 		operations = c.lookupWithoutVolatileReads()
 		if strict.Status == checker.Valid {
 			strict.Summary = "the store kept its promise: crashes took back only changes that were never acknowledged"

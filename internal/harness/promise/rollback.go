@@ -38,29 +38,39 @@ func IsCrash(kind string, defined []nemesis.Definition) bool {
 	return slices.Contains(crashKinds, kind)
 }
 
-// crashesAmong returns the faults that are crashes.
-func crashesAmong(faults []history.Span, defined []nemesis.Definition) []history.Span {
-	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !IsCrash(f.Kind, defined) })
+// A CrashFinder finds the crashes of a run.
+type CrashFinder struct {
+	Defined []nemesis.Definition // the user's own kinds of fault
+	// Unconfirmed is set if there may have been a crash that the history lacks.
+	Unconfirmed bool
+}
+
+// Among returns the faults that are crashes. If one may be missing, it returns a single crash that spans the history.
+func (c CrashFinder) Among(faults []history.Span) []history.Span {
+	if c.Unconfirmed {
+		return []history.Span{{To: history.Never}}
+	}
+	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !IsCrash(f.Kind, c.Defined) })
 }
 
 // rollbackProperty wraps a property so that it tolerates rollbacks.
 type rollbackProperty struct {
 	checker.Keyed
-	defined []nemesis.Definition
+	crashes CrashFinder
 }
 
 // CheckKey implements checker.Keyed.
 func (p rollbackProperty) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
-	return checkWithRollbacks(h, p.defined, func(h history.History) checker.Verdict {
+	return checkWithRollbacks(h, p.crashes, func(h history.History) checker.Verdict {
 		return p.Keyed.CheckKey(ctx, key, h, lim)
 	})
 }
 
 // checkWithRollbacks applies check to h up to each horizon, without the volatile reads whose horizons have passed.
 func checkWithRollbacks(
-	h history.History, defined []nemesis.Definition, check func(history.History) checker.Verdict,
+	h history.History, crashes CrashFinder, check func(history.History) checker.Verdict,
 ) checker.Verdict {
-	horizons := findHorizons(h.Ops, crashesAmong(h.Faults, defined))
+	horizons := findHorizons(h.Ops, crashes.Among(h.Faults))
 
 	// Most crashes roll nothing back. So check many horizons at once, and bisect only if that fails.
 	var checkAll func(some []int) checker.Verdict
@@ -164,7 +174,7 @@ func withoutVolatileReads(ops []history.Op, crashes []history.Span) []history.Op
 // lookupWithoutVolatileReads applies [withoutVolatileReads] to the operations of each key.
 func (c Checker) lookupWithoutVolatileReads() judge.Lookup {
 	operations := c.Lookup()
-	crashes := crashesAmong(c.Faults, c.Defined)
+	crashes := c.Crashes.Among(c.Faults)
 	return func(key string) ([]history.Op, error) {
 		ops, err := operations(key)
 		return withoutVolatileReads(ops, crashes), err
@@ -176,7 +186,7 @@ func (c Checker) mayHaveRolledBack() bool {
 	if c.Crash != KeepsAcknowledged {
 		return false
 	}
-	crashes := crashesAmong(c.Faults, c.Defined)
+	crashes := c.Crashes.Among(c.Faults)
 	for _, ops := range c.ByKey() {
 		if slices.ContainsFunc(ops, volatileReads(ops, crashes)) {
 			return true

@@ -46,7 +46,7 @@ func testRollback(t *testing.T, update history.Func, value history.Value) {
 			b.Heal(1, now)
 		}
 		do(3, history.Read, "", "4", history.OK)
-		c := Checker{History: judge.Hold(b.History(now)), Promise: Promise{Crash: KeepsAcknowledged}, Defined: defined}
+		c := Checker{History: judge.Hold(b.History(now)), Promise: Promise{Crash: KeepsAcknowledged}, Crashes: CrashFinder{Defined: defined}}
 		p := linearizable.Of(models.KV{})
 		verdict := c.Check(t.Context(), p, checker.Limits{})
 		require.Equal(t, checker.Invalid, verdict.Status)
@@ -58,6 +58,18 @@ func testRollback(t *testing.T, update history.Func, value history.Value) {
 	require.Equal(t, checker.Invalid, status(true, true), "the write was acknowledged")
 	require.Equal(t, checker.Invalid, status(false, true, nemesis.Definition{Name: "kill"}), "it is only called kill")
 	require.Equal(t, checker.Valid, status(false, true, nemesis.Definition{Name: "kill", Effect: nemesis.Crashes}))
+}
+
+func TestAnUnconfirmedCrashMayRollBackOnlyUnacknowledgedWrites(t *testing.T) {
+	for script, want := range map[string]checker.Status{
+		"write 4; write? 5; read 5; read 4": checker.Valid,
+		"write 4; write 5; read 5; read 4":  checker.Invalid,
+	} {
+		c := parseScript(KeepsAcknowledged, script)
+		c.Crashes.Unconfirmed = true
+		_, verdict := c.CheckProperty(t.Context(), linearizable.Of(models.KV{}), checker.Limits{})
+		require.Equal(t, want, verdict.Status, script)
+	}
 }
 
 // parseScript returns a checker for one key's operations, such as "add 1; add? 2; read [1,2]; kill; heal". A question mark stands for

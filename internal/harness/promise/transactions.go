@@ -6,7 +6,6 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 // Transactions is a property that checks all transactions of a run together, rather than key by key.
@@ -14,8 +13,8 @@ type Transactions struct {
 	checker.Property
 	// MayRollBack is set if the store makes writes visible before they are durable. See KeepsAcknowledged.
 	MayRollBack bool
-	MayLag      bool                 // see [Promise.MayLag]
-	Defined     []nemesis.Definition // the user's own kinds of fault
+	MayLag      bool // see [Promise.MayLag]
+	Crashes     CrashFinder
 	// Weak, if not empty, is a consistency model that the store promises in place of an isolation level. It says
 	// nothing about transactions, so a violation of the Property is Unknown.
 	Weak string
@@ -24,11 +23,11 @@ type Transactions struct {
 // Check implements checker.Property.
 func (t Transactions) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
 	if t.MayRollBack && !t.MayLag {
-		return t.relax(checkWithRollbacks(h, t.Defined, func(h history.History) checker.Verdict {
+		return t.relax(checkWithRollbacks(h, t.Crashes, func(h history.History) checker.Verdict {
 			return t.Property.Check(ctx, h, lim)
 		}))
 	}
-	return t.checkDurableReads(ctx, h, lim, crashesAmong(h.Faults, t.Defined))
+	return t.checkDurableReads(ctx, h, lim, t.Crashes.Among(h.Faults))
 }
 
 // CheckAssumingCrashes is like Check, but for a history that does not record when nodes crashed. To avoid false
