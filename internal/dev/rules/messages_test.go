@@ -24,7 +24,6 @@ var mayReadText = map[string]string{
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
 	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
 	"harness/report/trace.go: familyOf":          "the kinds of messages in a stored trace",
-	"harness/problems.go: isExit":                "which of a run's stored problems an explanation covers",
 	"internal/dev/power/trial.go: outcome":       "the names of checks, in the results of any release",
 	"internal/dev/picturetest/picture.go":        "a test that reads a report as a person would",
 	"internal/dev/picturetest/sentences.go":      "a test that reads a report as a person would",
