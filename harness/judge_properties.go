@@ -167,6 +167,7 @@ func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Sc
 //   - It ended early: at an interrupt, at the first violation, or because the disk was full or the runtime broke.
 //   - A fault vanished or was not healed, would have crashed more nodes than crash-stop allows, or was aimed at disks
 //     that hold none of the store's data.
+//   - An unconfirmed fault may have stopped all nodes of a store that keeps nothing on disk.
 //   - A node exited, or was stopped, restarted or moved to another network, and no fault did that.
 //   - After the faults, the nodes did not all answer and agree on a leader in time, the final reads or the operations
 //     after them did not end, a replica seemed stuck, or a simulated node seemed deadlocked.
