@@ -57,12 +57,12 @@ func withSceneNames(stored []facts.Play) (plays []facts.Play) {
 }
 
 // saveData copies the data of real nodes, for [Judge] to keep or discard.
-func (r *run) saveData(dir Dir) {
+func (r *run) saveData() {
 	t := r.test
 	source, err := cluster.As[nodedata.Source](r.cluster)
 	isAbandoned := r.outcome.Interrupted && !r.violatedWithSpace // it may never be judged
 	if err == nil && r.outcome.FullDisk == "" && !isAbandoned {
-		nodedata.Save(string(dir), source, t.Nodes, redact.FromEnvironment(t.Secrets))
+		nodedata.Save(string(r.dir), source, t.Nodes, redact.FromEnvironment(t.Secrets))
 	}
 }
 

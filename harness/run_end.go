@@ -85,8 +85,8 @@ func (r *run) finish(sys cluster.System) {
 	}
 	r.checkFreeSpace()
 	logErr := errors.Join(collectLogs(c, dir), savePowerCuts(c, dir))
-	r.checkLogsForFullDisk(dir)
-	r.saveData(dir)
+	r.checkLogsForFullDisk()
+	r.saveData()
 	r.outcome.HeldStarts = heldStarts(c)
 	r.outcome.PeerListsDiffer = peerListsDiffer(c)
 

@@ -55,7 +55,7 @@ func (f *faultFeed) Inject(id int, kind, text string, value any, failure error, 
 // the leader.
 func describeInjection(text string, targets []history.NodeID, leader history.NodeID, failure error) string {
 	if failure != nil {
-		cause, _, _ := strings.Cut(strings.TrimPrefix(failure.Error(), text+": "), "\n") // a log may follow
+		cause := firstLine(strings.TrimPrefix(failure.Error(), text+": ")) // a log may follow
 		return fmt.Sprintf("%s failed: %s", text, cause)
 	}
 

@@ -34,7 +34,7 @@ func (r *run) checkFreeSpace() {
 
 // checkLogsForFullDisk sets Test.FullDisk if a node has complained of a full disk, and no fault can have filled one.
 // The free space may not show it: the node may have asked for much at once, or keep its data elsewhere.
-func (r *run) checkLogsForFullDisk(dir Dir) {
+func (r *run) checkLogsForFullDisk() {
 	mayFillDisk := func(s nemesis.Step) bool {
 		disk, _ := s.Fault.(nemesis.Disk)
 		_, isDefined := s.Fault.(nemesis.Defined)
@@ -44,7 +44,7 @@ func (r *run) checkLogsForFullDisk(dir Dir) {
 		return
 	}
 	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
-	if found := nodelog.FullDisk.Find(dir.files(), r.test.Nodes, allowed); found != "" {
+	if found := nodelog.FullDisk.Find(r.dir.files(), r.test.Nodes, allowed); found != "" {
 		r.outcome.FullDisk = found + "; if that line is harmless, add it to logs.allow in the description"
 	}
 }

@@ -60,9 +60,7 @@ type poller struct {
 	answers     []expect.Observation // the current poll's answers; do not read until it completes
 	unready     []string             // supporting nodes that did not serve in the current poll
 	silent      []string             // nodes that did not answer the latest poll
-	leader      history.NodeID       // the latest leader, which may be down by now
-	stillLeads  bool                 // it claimed to lead in the latest poll
-	term        uint64               // that leader's term
+	stillLeads  bool                 // the latest leader claimed to lead in the latest poll
 	recoveredAt time.Duration        // start of the latest poll in which all nodes followed one leader, or served
 	equalAt     time.Duration        // start of the latest poll in which all logs were equal
 	began       time.Duration
@@ -202,24 +200,23 @@ func (p *poller) finishPoll(error) error {
 	}
 	p.previous, p.next = p.answers, now+p.pause
 
-	if isNewLeader {
-		p.leader, p.term = p.tracker.leader.node, p.tracker.leader.term
-	}
-	p.stillLeads = slices.ContainsFunc(answers, func(s cluster.Status) bool { return s.Node == p.leader && s.Leads })
+	leader := p.latestLeader()
+	p.stillLeads = slices.ContainsFunc(answers, func(s cluster.Status) bool { return s.Node == leader && s.Leads })
 	if !isNewLeader {
 		return nil
 	}
-	return p.recorder.Leader(p.leader, p.storeTerm(), now)
+	return p.recorder.Leader(leader, p.storeTerm(), now)
 }
 
-func (p *poller) latestLeader() history.NodeID { return p.leader }
+// latestLeader returns the node that was last seen to take over. It may be down by now.
+func (p *poller) latestLeader() history.NodeID { return p.tracker.leader.node }
 
 // currentLeader returns the latest leader, or "" if it has since stepped down or stopped answering.
 func (p *poller) currentLeader() history.NodeID {
 	if !p.stillLeads {
 		return ""
 	}
-	return p.leader
+	return p.latestLeader()
 }
 
 func sameLeadership(a, b expect.Observation) bool {
@@ -250,10 +247,10 @@ func (r *run) pollTimeout() time.Duration {
 // storeTerm returns the latest leader's term, or 0 if the store reports none. A counted term is not shown,
 // because a reader would look for it in the nodes' logs.
 func (p *poller) storeTerm() uint64 {
-	if p.term == p.terms.number {
+	if p.tracker.leader.term == p.terms.number {
 		return 0
 	}
-	return p.term
+	return p.tracker.leader.term
 }
 
 // allFollow reports whether every node answered the latest poll, and named the same leader and term as

@@ -74,7 +74,6 @@ var errViolated = errors.New("a violation was noticed")
 //   - It watches the machine, for stalls and for a full disk.
 type progress struct {
 	run         *run
-	dir         Dir
 	show        func(Snapshot)
 	failFast    bool // the first violation ends the phase
 	phase       string
@@ -105,7 +104,7 @@ func (p *progress) hasCrashed(now time.Duration) bool {
 		return false
 	}
 	p.nextLogScan = now + logScanInterval
-	return p.logsShowCrash(p.dir, p.logOffsets)
+	return p.logsShowCrash(p.run.dir, p.logOffsets)
 }
 
 // runtimeLogsShowCrash is like hasCrashed, for logs that the runtime keeps to itself. It copies them, which is slow.
@@ -172,7 +171,7 @@ func (p *progress) Due(now time.Duration) (time.Duration, error) {
 	}
 	p.violations += len(noticed)
 	if len(noticed) > 0 {
-		if err := rundir.AppendLines(p.dir.files().Noticed(), noticed); err != nil {
+		if err := rundir.AppendLines(p.run.dir.files().Noticed(), noticed); err != nil {
 			return 0, err
 		}
 	}

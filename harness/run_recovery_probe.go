@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/history"
 	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -38,13 +37,6 @@ func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
 		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.traits().SimulatesPrograms(),
 	})
-}
-
-// addToBaseline passes a completed operation of the history on to the baseline.
-func (r *run) addToBaseline(op history.Op) {
-	if r.test.mustRecover() {
-		r.baseline.Add(op)
-	}
 }
 
 // gatherEvidence records in Test.Recovery what worked before the faults, and does not work by the deadline. serves says

@@ -67,7 +67,7 @@ func (s *step) isLoaded(now time.Duration) bool {
 		// A step that lacks targets may have to wait for long.
 		return s.bindErr == nil && s.at != never && s.at-quiesceTime <= now
 	}
-	return s.stage <= inForce
+	return s.isInjected()
 }
 
 // hasLoad reports whether the given load is in effect.
