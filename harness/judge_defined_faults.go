@@ -24,13 +24,9 @@ func confirmedFaults(r Recorded) (checker.Property, error) {
 	if len(unconfirmed) == 0 {
 		return nil, nil
 	}
-	return asProperty(metadataProperty{"confirmed faults", func() checker.Verdict {
-		return checker.Verdict{
-			Status: checker.Valid,
-			Reason: fmt.Sprintf("Warning: Senkei could not confirm that %s had any effect, because the description "+
-				"gives no confirm command.", textfmt.Enumerate(unconfirmed)),
-		}
-	}})
+	warning := fmt.Sprintf("Warning: Senkei could not confirm that %s had any effect, because the description "+
+		"gives no confirm command.", textfmt.Enumerate(unconfirmed))
+	return asWarning("confirmed faults", warning)
 }
 
 // acceptedMaintenance warns of maintenance requests that were due, but that the store never accepted or answered. Seeds
@@ -55,12 +51,8 @@ func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 		if err != nil || len(warnings) == 0 {
 			return nil, err
 		}
-		return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
-			return checker.Verdict{
-				Status: checker.Valid,
-				Reason: strings.Join(warnings, " ") + " `senkei faults try` shows the answers.",
-			}
-		}})
+		warning := strings.Join(warnings, " ") + " `senkei faults try` shows the answers."
+		return asWarning("maintenance", warning)
 	}
 }
 

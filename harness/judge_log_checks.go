@@ -99,14 +99,9 @@ func (r Recorded) checkLines(
 	for _, n := range r.Test.Nodes {
 		switch line, err := nodelog.Find(r.Dir.files(), n, forbidden, allowed); {
 		case err != nil:
-			verdict = checker.Verdict{
-				Summary: checker.NothingProved, Reason: fmt.Sprintf("the log of %s was not read: %v", n, err),
-			}
+			verdict = unproved("the log of %s was not read: %v", n, err)
 		case line != "" && excused[n]:
-			verdict = checker.Verdict{
-				Summary: checker.NothingProved,
-				Reason:  fmt.Sprintf("%s logged %s, but a fault that it need not survive may explain that", n, line),
-			}
+			verdict = unproved("%s logged %s, but a fault that it need not survive may explain that", n, line)
 		case line != "":
 			return checker.Verdict{
 				Status: checker.Invalid, Kind: forbiddenLine, Summary: "a node logged a line that fails the run",

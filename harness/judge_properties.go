@@ -161,6 +161,13 @@ func unproved(format string, args ...any) checker.Verdict {
 
 func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Scanned{Scanner: s}, nil }
 
+// asWarning returns a check that is always valid, and whose reason warns the user.
+func asWarning(name, warning string) (checker.Property, error) {
+	return asProperty(metadataProperty{name, func() checker.Verdict {
+		return checker.Verdict{Status: checker.Valid, Reason: warning}
+	}})
+}
+
 // harnessHealth returns a property that is Valid if the run finished and Test.Problems is empty, and Unknown
 // if not. A run notes a problem if:
 //
@@ -177,9 +184,7 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 	return asProperty(metadataProperty{healthProperty, func() checker.Verdict {
 		switch t := r.Test; {
 		case t.Ended.IsZero():
-			return checker.Verdict{
-				Summary: checker.NothingProved, Reason: "the run was cut short, so only its beginning is recorded",
-			}
+			return unproved("the run was cut short, so only its beginning is recorded")
 		case t.Interrupted && len(t.Problems) == 1:
 			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.NothingProved, Reason: t.Problems[0]}
 		case len(t.Problems) > 0 && len(t.Problems) == len(t.DisksUnused):
@@ -228,13 +233,9 @@ func skippedFunctions(r Recorded) (checker.Property, error) {
 	if len(r.Test.Without) == 0 {
 		return nil, nil
 	}
-	return asProperty(metadataProperty{"store features", func() checker.Verdict {
-		return checker.Verdict{
-			Status: checker.Valid,
-			Reason: fmt.Sprintf("Not tested, because the description does not say how to do it: %s.",
-				textfmt.Enumerate(r.Test.Without)),
-		}
-	}})
+	warning := fmt.Sprintf("Not tested, because the description does not say how to do it: %s.",
+		textfmt.Enumerate(r.Test.Without))
+	return asWarning("store features", warning)
 }
 
 // failuresHadNoEffect checks that no operation recorded as failed had a visible effect.
@@ -253,10 +254,12 @@ func expectations(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		applied, periods, err := r.periods(kinds)
+		applied, err := r.applied(kinds)
 		if err != nil {
 			return nil, err
 		}
+
+		periods := expect.PeriodsOfRoles(applied, r.Test.roles(), time.Duration(r.Test.Time))
 		return asProperty(r.haltCheck(applied).Guard(expect.Property{
 			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
@@ -391,9 +394,7 @@ func (r Recorded) checkNoCrashes(excused map[history.NodeID]bool, allowed nodelo
 		fatalLine, _, err := nodelog.FindFatal(r.Dir.files(), n, 0, allowed...)
 		switch {
 		case err != nil:
-			return checker.Verdict{
-				Summary: checker.NothingProved, Reason: fmt.Sprintf("the log of %s was not read: %v", n, err),
-			}
+			return unproved("the log of %s was not read: %v", n, err)
 		case fatalLine != "":
 			return checker.Verdict{
 				Status: checker.Invalid, Kind: recovery.Crashed, Summary: "a server crashed on its own",

@@ -3,7 +3,6 @@ package harness
 import (
 	"slices"
 	"sync"
-	"time"
 
 	"senkei/harness/expect"
 	"senkei/nemesis"
@@ -67,14 +66,4 @@ func (r Recorded) applied(kinds nemesis.Table) (nemesis.Schedule, error) {
 		r.cache.schedules[table] = sync.OnceValues(read)
 	}
 	return r.cache.schedules[table]()
-}
-
-// periods returns the faults that the run applied. It also divides the time in which clients ran into periods,
-// according to whether those faults left a healthy majority of the nodes. See expect.Periods.
-func (r Recorded) periods(kinds nemesis.Table) (nemesis.Schedule, []expect.Period, error) {
-	applied, err := r.applied(kinds)
-	if err != nil {
-		return nil, nil, err
-	}
-	return applied, expect.PeriodsOfRoles(applied, r.Test.roles(), time.Duration(r.Test.Time)), nil
 }

@@ -54,10 +54,7 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 		if r.Test.Recovery.Unreliable && probe.LastWrite > 0 {
 			return recovery.ThinVerdict("No write succeeded")
 		}
-		if down := r.Test.Recovery.Down; len(down) > 0 {
-			return probe.Verdict(fmt.Sprintf("The store may need %s, which was down", down[0].Node))
-		}
-		return probe.Verdict(cmp.Or(r.Test.doubtAboutFaults(), r.doubtAboutMachine(r.Test.Nodes)))
+		return probe.Verdict(r.doubtAboutRequests())
 	}})
 }
 
@@ -99,19 +96,23 @@ func isBuiltIn(w workloads.Workload) bool {
 	return err == nil
 }
 
+// doubtAboutRequests says why the store need not be to blame for requests that fail after the faults.
+func (r Recorded) doubtAboutRequests() string {
+	if down := r.Test.Recovery.Down; len(down) > 0 {
+		return fmt.Sprintf("The store may need %s, which was down", down[0].Node)
+	}
+	return cmp.Or(r.Test.doubtAboutFaults(), r.doubtAboutMachine(r.Test.Nodes))
+}
+
 // doubtAboutGaps says why the store need not be to blame if only a part of it does not work.
 func (r Recorded) doubtAboutGaps() string {
-	t := r.Test
-	if len(t.Recovery.Down) > 0 {
-		return fmt.Sprintf("The store may need %s, which was down", t.Recovery.Down[0].Node)
-	}
-	if doubt := cmp.Or(t.doubtAboutFaults(), r.doubtAboutMachine(t.Nodes)); doubt != "" {
+	if doubt := r.doubtAboutRequests(); doubt != "" {
 		return doubt
 	}
 	if !isBuiltIn(r.Workload) {
 		return ownWorkloadDoubt
 	}
-	if t.traits().External {
+	if r.Test.traits().External {
 		return endpointsDoubt
 	}
 	return ""

@@ -124,7 +124,7 @@ func (r *run) readFromEachNode(ctx context.Context) error {
 		if err := r.drive(ctx, phaseFinalReads, r.cluster.Now()+perNodeReadTimeout, over); err != nil {
 			return err
 		}
-		if r.loop.Exhausted() && r.loop.Open() == 0 && r.loop.Counts().Total() == asked {
+		if r.loop.Exhausted() && r.loop.Counts().Total() == asked {
 			return nil // the workload has nothing left to read, on this node or any other
 		}
 		if err := r.drainReads(ctx); err != nil {

@@ -92,8 +92,7 @@ func newPoller(c cluster.Cluster, rec loop.Recorder, log *observationLog) *polle
 		p.status, p.leaders = o.Status, true
 		p.nodes = cluster.RolesOf(c).LeaderNodes()
 		if p.prober != nil {
-			isPolled := func(n history.NodeID) bool { return slices.Contains(p.nodes, n) }
-			p.supporting = slices.DeleteFunc(slices.Clone(c.Nodes()), isPolled)
+			p.supporting = withoutNodes(c.Nodes(), p.nodes)
 		}
 	} else if p.prober != nil {
 		p.status = func(ctx context.Context, n history.NodeID) (cluster.Status, error) {

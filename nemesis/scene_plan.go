@@ -100,7 +100,7 @@ func (s scene) lacks(p Profile) error {
 			return err
 		}
 	}
-	if s.needsStatus && p.Offers != nil && p.Offers.Lacks(cluster.CanTellStatus) != nil {
+	if s.needsStatus && !p.knowsLeader() {
 		return errors.New("it needs to see leaders and their commits: give the description a line such as " +
 			"leader: {http: GET /status, leader: PATH}")
 	}

@@ -48,7 +48,7 @@ var protocolScenes = []scene{
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
 				{After: Events{startDelay}, For: d.drawLongHold(),
-					Fault: Partition{Shape: OneWay, Direction: In, Targets: leader}},
+					Fault: cutOneWay(leader, In)},
 				{After: Events{OfStep(firstStep, Holds), d.drawDelay(0, 200)}, For: d.drawLongHold(),
 					Fault: Kill{leader}},
 			}
@@ -64,7 +64,7 @@ var protocolScenes = []scene{
 			return Schedule{
 				{After: Events{startDelay}, For: d.drawLongHold(), Fault: Kill{leader}},
 				{After: Events{OfStep(firstStep, Holds), NewLeader, Write}, For: d.drawLongHold(),
-					Fault: Partition{Shape: Isolate, Targets: leader}},
+					Fault: isolate(leader)},
 			}
 		},
 	},
@@ -116,7 +116,7 @@ var protocolScenes = []scene{
 			return Schedule{
 				{After: Events{startDelay}, For: asleep, Fault: Pause{leader}},
 				{After: Events{OfStep(firstStep, Holds), d.drawDelay(50, 300)}, For: asleep + d.drawLongHold(),
-					Fault: Partition{Shape: Isolate, Targets: Targets{Spec: SameAs(firstStep)}}},
+					Fault: isolate(Targets{Spec: SameAs(firstStep)})},
 			}
 		},
 	},
@@ -150,7 +150,7 @@ var protocolScenes = []scene{
 				// leader's outgoing links, so that the followers elect a new leader. The old leader will not
 				// notice for a while, because it keeps receiving replies that were sent before the cut.
 				{After: Events{OfStep(firstStep+1, Begins), Event((2*late - 500*time.Millisecond).String())}, For: late,
-					Fault: Partition{Shape: OneWay, Direction: Out, Targets: leader}},
+					Fault: cutOneWay(leader, Out)},
 			}
 		},
 	},
@@ -162,7 +162,7 @@ var protocolScenes = []scene{
 		steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
 			return Schedule{
 				{After: Events{startDelay, Write}, For: max(d.drawLongHold(), d.absence), Load: Burst,
-					Fault: Partition{Shape: Isolate, Targets: follower}},
+					Fault: isolate(follower)},
 				{After: Events{OfStep(firstStep, Ends)}, For: d.drawLongHold(), Fault: Kill{leader}},
 			}
 		},
@@ -176,7 +176,7 @@ var protocolScenes = []scene{
 			successor := d.candidates[d.Turn("successor", len(d.candidates))]
 			return Schedule{
 				{After: Events{startDelay, Write}, For: d.drawLongHold(),
-					Fault: Partition{Shape: Isolate, Targets: Targets{Names: []history.NodeID{successor}}}},
+					Fault: isolate(Targets{Names: []history.NodeID{successor}})},
 				{After: Events{OfStep(firstStep, Ends)}, Fault: Transfer{To: successor}},
 			}
 		},
@@ -259,7 +259,7 @@ var protocolScenes = []scene{
 		steps: func(d *Draws, startDelay Event, _ int) Schedule {
 			return Schedule{
 				{After: Events{startDelay, Write}, For: d.drawLongHold() + 8*time.Second,
-					Fault: Partition{Shape: Isolate, Targets: leader}},
+					Fault: isolate(leader)},
 			}
 		},
 	},
