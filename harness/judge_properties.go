@@ -73,68 +73,72 @@ type standardCheck struct {
 func standardChecks(own []nemesis.Kind) []standardCheck {
 	kinds := append(nemesis.Kinds(), own...)
 	return []standardCheck{
-		// The run never finished, or noted a problem; harnessHealth lists them.
+		// Unknown if the run never finished, or noted a problem; harnessHealth lists them.
 		{generalCheck, harnessHealth},
 
-		// A kind of operation never succeeded, a requested kind of fault met no operation, or no two operations on
-		// a key overlapped.
+		// Unknown if a kind of operation never succeeded, a requested kind of fault met no operation, or no two
+		// operations on a key overlapped. A run of scenes needs only the kinds that it got to, and a simulation of the
+		// profile mixed only some fault.
 		{watchCheck, withClients(withoutWatches(coverage(kinds)))},
 
 		{generalCheck, skippedFunctions},
 		{generalCheck, failuresHadNoEffect},
 
-		// No watch delivered a change, an answer is malformed, the search for an explanation gave up, or the store's
-		// promise may allow an anomaly.
+		// Unknown if no watch delivered a change, an answer is malformed, the search for an explanation gave up, or the
+		// store's promise may allow an anomaly.
 		{generalCheck, changeLog},
 
-		// The user's workload program failed without a failed assertion, a failure may have been missed, or the run
-		// ended before its last checks.
+		// Unknown if the user's workload program failed without a failed assertion, a failure may have been missed, or
+		// the run ended before its last checks.
 		{generalCheck, programChecksHeld},
 
 		{generalCheck, invariants},
 
-		// A node's log cannot be read.
+		// Unknown if a node's log cannot be read.
 		{watchCheck, noCrashes(kinds)},
 
-		// A node exited on its own or did not come back in time, or its failure to start is in doubt.
+		// Unknown if a node exited on its own or did not come back in time, or its failure to start is in doubt.
 		{watchCheck, nodesStayUp},
 
-		// The run shows too little to decide an expectation of the schedule, as when its fault was not injected. Or
-		// the expectation failed, but a fault that was unconfirmed, late or skipped may be the cause.
+		// Unknown if the run shows too little to decide an expectation of the schedule, as when its fault was not
+		// injected. Also unknown if the expectation failed, but a fault that was unconfirmed, late or skipped may be the
+		// cause.
 		{generalCheck, withoutWatches(expectations(kinds))},
 
-		// A healthy majority accepted no write for longer than the time to recover, the faults left a majority for
-		// less than a tenth of a long run, or no operation ran while a kind of fault hit some role.
+		// Unknown if a healthy majority accepted no write for longer than the time to recover, the faults left a
+		// majority for less than a tenth of a long run, or no operation ran while a kind of fault hit some role.
 		{quorumCheck, withClients(withoutWatches(availability(kinds)))},
 
-		// No operation succeeded after the faults, but for too short a time to blame the store, or that is in doubt.
+		// Unknown if no operation succeeded after the faults, but for too short a time to blame the store, or that is in
+		// doubt.
 		{quorumCheck, withClients(withoutWatches(servedAfterHealing))},
 
-		// No write succeeded before the final reads, or none did after the faults and that is in doubt.
+		// Unknown if no write succeeded before the final reads, or none did after the faults and that is in doubt.
 		{quorumCheck, writesAfterHealing},
 
-		// A node, key or kind of operation no longer worked after the faults, but that is inconclusive or in doubt.
+		// Unknown if a node, key or kind of operation no longer worked after the faults, but that is inconclusive or in
+		// doubt.
 		{quorumCheck, evidenceAfterHealing},
 
 		{generalCheck, repliesParsed},
 
-		// A value crossed a partition.
+		// Unknown if a value crossed a partition.
 		{quorumCheck, withoutWatches(partitionsHeld(kinds))},
 
-		// A node answered while it was meant to be down or paused.
+		// Unknown if a node answered while it was meant to be down or paused.
 		{generalCheck, withoutWatches(haltsHeld(kinds))},
 
 		{watchCheck, unknownOutcomesWarning},
 		{generalCheck, confirmedFaults},
 		{generalCheck, acceptedMaintenance(kinds)},
 
-		// A log cannot be read, or has a forbidden line after a fault that the node need not survive.
+		// Unknown if a log cannot be read, or has a forbidden line after a fault that the node need not survive.
 		{generalCheck, noForbiddenLines(kinds)},
 
-		// No node wrote its file of assertions, or an assertion cannot be read.
+		// Unknown if no node wrote its file of assertions, or an assertion cannot be read.
 		{generalCheck, assertionsHeld},
 
-		// The replicas were not seen to agree in the end, or a fault may explain why they differ or lag.
+		// Unknown if the replicas were not seen to agree in the end, or a fault may explain why they differ or lag.
 		{generalCheck, replicasAgree(kinds)},
 	}
 }

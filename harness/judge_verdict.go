@@ -32,7 +32,7 @@ import (
 //     workload, whose rules they may not suit (merge).
 //  6. The history could hardly have shown a violation: no operation or no read succeeded, nobody read a set after an
 //     add, no poll of a log returned an entry, many answers were not understood, or the store hardly served.
-//     [JudgeWith] applies this rule last, through [pipeline.Run.Conclude]; [judge.Evidence.Missing] has its thresholds.
+//     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
 
 // verdicts holds the verdicts of a run's checks.
 type verdicts struct {

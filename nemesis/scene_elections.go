@@ -9,9 +9,9 @@ import (
 // last until the store has reacted, so they are short for a store that elects quickly, and long enough for a slow one.
 // The examples have five nodes, of which n1 leads. Sections are those of the Raft paper.
 
-// takeoverLimit is how long a fault waits for the other nodes to replace its targets, unless the run is short or the
-// store is known to be slow.
-const takeoverLimit = 15 * time.Second
+// usualTakeoverLimit is how long a fault waits for the other nodes to replace its targets, unless the run is short or
+// the store is known to be slow.
+const usualTakeoverLimit = 15 * time.Second
 
 // someWrites is long enough for each client to have sent a request, however slowly the clients are paced.
 var someWrites = append(slices.Repeat(Events{Write}, 8), "300ms")
@@ -34,6 +34,20 @@ func (d *Draws) untilTakeover(s Step, further ...Event) Step {
 		s.EndsAfter = append(Events{Takeover}, further...)
 	}
 	return s
+}
+
+// takeoverLimit returns the value for Draws.takeoverLimit. It is at most a quarter of the run.
+func (p Profile) takeoverLimit() time.Duration {
+	// After a crash for good, the survivors may be too few to elect a leader while one of them is away.
+	if !p.knowsLeader() || len(p.view().voters()) < 3 || p.CrashStop {
+		return 0
+	}
+
+	limit := max(usualTakeoverLimit, 3*p.Hold)
+	if p.Duration > 0 {
+		limit = min(limit, p.Duration/4)
+	}
+	return limit.Truncate(planRounding)
 }
 
 // rejoined returns the event after which all nodes follow the leader. That is only a guess if they do not tell.
@@ -172,7 +186,7 @@ func (d *Draws) interruptCatchUp(absence Step, startDelay Event, firstStep int) 
 	var s Schedule
 	if d.canHave("delay") {
 		s = append(s, Step{
-			After: absence.After, For: absence.For + takeoverLimit,
+			After: absence.After, For: absence.For + usualTakeoverLimit,
 			EndsAfter: Events{OfStep(firstStep+2, Over), d.rejoined(), "700ms"},
 			Fault:     Delay{Route: Route{Targets: follower, Direction: In}, Delay: d.Milliseconds(300, 400)},
 		})

@@ -182,19 +182,6 @@ func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 	return d
 }
 
-// takeoverLimit returns the value for Draws.takeoverLimit. No single fault may take more than a quarter of the run.
-func (p Profile) takeoverLimit() time.Duration {
-	// After a crash for good, the survivors may be too few to elect a leader while one of them is away.
-	if !p.knowsLeader() || len(p.view().voters()) < 3 || p.CrashStop {
-		return 0
-	}
-	limit := max(takeoverLimit, 3*p.Hold)
-	if p.Duration > 0 {
-		limit = min(limit, p.Duration/4)
-	}
-	return limit.Truncate(planRounding)
-}
-
 // appendTo draws the scene's steps, and appends them to the schedule. The scene does not begin before the time "at".
 func (s scene) appendTo(schedule Schedule, d *Draws, at time.Duration) Schedule {
 	// Start the scene after a random delay, so that it does not always find the cluster in the same state.

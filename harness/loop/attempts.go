@@ -29,7 +29,7 @@ type attempt struct {
 
 	begun     time.Duration
 	injected  time.Duration // when the fault was confirmed, or the injection failed
-	ended     time.Duration // from when the fault is no longer certain; before healBegan if it failed or vanished
+	ended     time.Duration // when the healing began, the injection failed, or a vanished fault was last seen
 	healBegan time.Duration
 	healed    time.Duration // when the healing was confirmed
 

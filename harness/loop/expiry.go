@@ -10,14 +10,14 @@ import (
 
 // This file decides when a fault that is in force ends. It expires at the first of these moments:
 //
-//   - Its limit, nemesis.Step.For, has passed.
+//   - Its limit, nemesis.Step.For, has passed. That normally counts from the confirmation; see [step.awaitExpiry].
 //   - The events and delays of nemesis.Step.EndsAfter have come, in order. For example, a fault with [takeover, 2s]
 //     expires two seconds after the takeover. If there is no takeover, it lasts until its limit.
 //   - A partition that replaces it has come into force.
-//   - The main phase of the run is over; see [Injector.Stop].
+//   - The main phase of the run is over ([Injector.Stop]), or a user ends it ([Injector.Shorten]).
 //
-// Its healing then begins at once, unless [lifecycle.mustPostponeHealing]. The scenes set their limits in
-// nemesis/scene_elections.go.
+// Its healing then begins at once, unless [lifecycle.mustPostponeHealing]. The limit of a scene's wait for a takeover
+// comes from untilTakeover, in nemesis/scene_elections.go.
 
 // expiry is the progress of a fault in force towards its end.
 type expiry struct {

@@ -19,8 +19,8 @@ import (
 //	start --> waiting ----------------> injecting ----------------------> inForce
 //	           |   ^                        | failed, or                   |   |
 //	no targets,|   |                        | not confirmed      vanished  |   | expired
-//	too late   |   | repeat,                +--------> unhealed <----------+   | (expiry.go)
-//	           |   | or retry                           |   ^                  |
+//	too late   |   | repeat                 +--------> unhealed <----------+   | (expiry.go)
+//	           |   |                                    |   ^                  |
 //	           |   |                                due |   | failed           |
 //	           v   |        confirmed as healed         v   |                  |
 //	          finished <------------------------------ healing <---------------+
@@ -29,11 +29,16 @@ import (
 //	                                                  abandoned
 //
 // Each pass from injecting onwards is one [attempt]. Between injecting and finished, the fault may be affecting the
-// cluster, whether or not it was confirmed. So its targets stay occupied, and it is always healed.
+// cluster, whether or not it was confirmed. So its targets stay occupied, and it is always healed. An
+// injection that timed out goes from healing straight back to waiting, for one retry. probes.go has the probes.
 //
-// Only the time in force counts as a test of the store, and a run is unknown if a kind of fault that it was asked for
-// never got there. But a fault that failed at any stage never counts as absent. The checks get its time from
-// [Injector.Deviations]: it excuses whatever the fault would, and an expectation that it may have upset is unknown.
+// Only the time in force counts as a test of the store. So a run is unknown if it tried a kind of fault that never came
+// into force, unless it is a simulation of the profile mixed, which needs only some fault. It is also unknown if a fault
+// vanished or was abandoned.
+//
+// But a fault that failed at any stage never counts as absent. The checks get its time from [Injector.Deviations]: its
+// targets do not count as healthy, it excuses whatever the fault would, and an expectation that it may have upset is
+// unknown.
 //
 // A store that promises only crash-stop has one shortcut: its kills are never healed; see [lifecycle.leaveCrashed].
 
@@ -247,7 +252,9 @@ func (lc *lifecycle) confirm(s *step, saw string) error {
 // healing at once. part is the part that is known to have taken effect, or nil.
 //
 // If the first failure is a timeout, the step gets one retry after the healing, because the machine may only have been
-// overloaded. Otherwise the user is warned that the step was missed, and the schedule goes on.
+// overloaded. Otherwise the user is warned that the step was missed, and the schedule goes on. Other steps see the
+// events nemesis.Begins and nemesis.Over of such a fault, but none in between. Only a hunt gives up its scenes, if the
+// nodes have bypassed the fault; see [Injector.Bypass].
 func (lc *lifecycle) failInjection(s *step, part nemesis.Fault, saw string, failure error) error {
 	a, now := s.attempt, lc.cluster.Now()
 	a.injected, a.ended = now, now
@@ -350,7 +357,7 @@ func (lc *lifecycle) finishHealing(s *step, saw string, failure error) error {
 	return nil
 }
 
-// failHealing retries a failed healing for a while, and then abandons it. A run with an abandoned fault cannot pass.
+// failHealing retries a failed healing for a while, and then abandons it.
 func (lc *lifecycle) failHealing(s *step, failure error, now time.Duration) error {
 	a := s.attempt
 	shouldRetry := lc.shouldRetryHealing(a, failure, now)

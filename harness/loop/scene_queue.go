@@ -41,7 +41,7 @@ type play struct {
 // sceneStats records the results of all finished plays of one scene.
 type sceneStats struct {
 	plays      int
-	complete   int // plays in which every fault came into force
+	complete   int // plays in which every fault took effect
 	took       time.Duration
 	behaviours map[behaviour]int      // the number of plays that showed each behaviour
 	guessed    map[history.NodeID]int // how many plays began with a fault on each node; see service.guessLeader
@@ -61,8 +61,8 @@ type behaviour struct {
 // equals the plan's order does.
 func (q *sceneQueue) nextIndex() int {
 	// First come the scenes that the run still needs. In a default run of a minute or more, those are the scenes that
-	// aim at a situation of Raft: each gets one play, and up to three while its situation has not arisen. A workload
-	// with locks also needs one play of the scene for locks.
+	// aim at a situation of Raft that the run can observe: each gets one play, and up to three while its situation has
+	// not arisen. A workload with locks also needs one play of the scene for locks. See harness/run_situations.go.
 	isNeeded := func(p *play) bool { return q.isPreferred != nil && q.isPreferred(p.scene, q.stats[p.scene].plays) }
 	if i := slices.IndexFunc(q.pending, isNeeded); i >= 0 {
 		return i

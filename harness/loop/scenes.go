@@ -12,8 +12,11 @@ import (
 // and the plan's time for a further play has come. scene_queue.go decides which scene that is.
 
 // triggerTimeout is how long a scene may sit idle, with no fault active, while it waits for the event that
-// triggers its next step. It is long enough for an election on a busy machine.
+// triggers its next step. It is long enough for an election on a busy machine. Only nemesis.Rejoined may take longer.
 const triggerTimeout = 5 * time.Second
+
+// playPollInterval is how often the scenePlayer looks whether its play is over.
+const playPollInterval = 100 * time.Millisecond
 
 // A stepRunner carries out steps. It is all that the scenes can do to the faults.
 type stepRunner interface {
@@ -32,16 +35,17 @@ type scenePlayer struct {
 	queue   sceneQueue
 
 	current   *play    // the latest play; nil before the first
-	completed []string // the scenes of the plays in which every fault came into force
+	completed []string // the scenes of the plays in which every fault took effect
 }
 
 // advance starts the next play if one is due. It returns the time at which it should be called again.
 func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 	if p := sp.current; p != nil && !p.isOver {
-		// The store must acknowledge changes again, however long that takes; see Injector.Stalled.
+		// The store must acknowledge changes again, and then gets as long a rest as its recovery took (see
+		// service.hasRested). If it does not recover, no further scene begins; see Injector.Stalled.
 		hasEnded := sp.finishSteps(p, now)
 		if !hasEnded || !sp.service.hasRested(now) {
-			return now + bindRetryInterval
+			return now + playPollInterval
 		}
 
 		p.isOver = true
@@ -79,6 +83,7 @@ func (sp *scenePlayer) finishSteps(p *play, now time.Duration) bool {
 	}
 
 	// A node that does not rejoin gets the store's whole time to recover, because a further fault could hide its failure.
+	// After that, the scene goes on as if it had rejoined.
 	if slices.ContainsFunc(p.steps, func(s *step) bool { return s.awaits(nemesis.Rejoined) }) {
 		if now >= p.lastActive+sp.service.recoveryTime {
 			sp.runner.notify(nemesis.Rejoined, now)
