@@ -57,6 +57,14 @@ func TestGeneratedStores(t *testing.T) {
 	}
 }
 
+// In this store only the leader grants locks, and it loses its answer to the first request of a cross-check.
+func TestALockTakenWithoutAnAnswerDoesNotAccuseTheStore(t *testing.T) {
+	store, got := runGenerated(t, Generate(1154))
+	conduct, _ := store.Conduct()
+	require.Equal(t, Correct, conduct)
+	require.NotEqual(t, checker.Invalid, got.Status, got.Reason)
+}
+
 // TestRareStores runs stores that only one seed in hundreds generates, and that the sample would therefore miss.
 func TestRareStores(t *testing.T) {
 	lasting := func(o Operations, keys KeyScope, n history.NodeID, s Symptom) *Flaw {

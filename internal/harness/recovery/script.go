@@ -248,6 +248,11 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	// Repeating such a request would only show that it works on an empty key.
 	mayHaveEmptiedKey := op.Outcome == history.Unknown && (op.In.F == history.Delete || op.In.F == history.Drain)
 
+	// A cross-check does not start over by itself. But an update whose answer was lost may have taken the lock or swapped
+	// the value, and every node would then rightly refuse to do so again.
+	isConditional := slices.Contains([]history.Func{history.Acquire, history.Release, history.CAS, history.Dequeue}, op.In.F)
+	mayBlockRepeats := op.Outcome == history.Unknown && isConditional
+
 	switch {
 	case mayBeHeld && b.canFreeLocks:
 		s.mustFree = true
@@ -255,7 +260,7 @@ func (s *script) fail(b *Baseline, op history.Op) {
 		s.at = len(s.steps)
 	case isLagging && (current.isWatch() || s.failures > firstRestartAt):
 		// It only needs time. A read gets one new start, because a late write may have brought the old value back.
-	case (hasDoubled || mayHaveEmptiedKey) && s.gap == nil:
+	case (hasDoubled || mayHaveEmptiedKey) && s.gap == nil, mayBlockRepeats && s.gap != nil:
 		s.restart()
 	}
 }
