@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,9 @@ func TestALowerTermLeadsOnlyIfAMajorityHasMovedToIt(t *testing.T) {
 		"one node forgets its term":   {"1@5 1@5 1@5, - - 3@1, - - 3@1", "n1@5"},
 		"a reported term lags":        {"1@5 1@5 1@5, - 2@5 2@5, - 2@6 2@6", "n1@5 n2@6"},
 		"the old leader stays up":     {"1@5 1@5 1@5, 1@5 2@1 2@1, 1@5 2@1 2@1, 1@5 2@1 2@1, 1@5 - -", "n1@5 n2@1"},
+		"a term lags for long":        {"1@5 1@5 1@5, 1@5 2@5 2@5, 1@5 2@5 2@5, 1@5 2@6 2@6", "n1@5 n2@6"},
+		"no poll sees the restart":    {"1@1 1@1 1@1, 2@1 2@1 2@1, 2@1 2@1 2@1", "n1@1 n2@1"},
+		"an older leader stays up":    {"1@5 2@6 2@6, 1@5 3@1 3@1, 1@5 3@1 3@1, 1@5 3@1 3@1", "n2@6 n3@1"},
 		"it wins the nodes back":      {"1@5 1@5 1@5, - 2@1 2@1, - 2@1 2@1, 1@5 1@5 1@5, 1@5 1@5 1@5", "n1@5 n2@1 n1@5"},
 	} {
 		var tracker leaderTracker
@@ -110,13 +114,27 @@ func TestALowerTermLeadsOnlyIfAMajorityHasMovedToIt(t *testing.T) {
 	}
 }
 
-func TestRisingTermsStillShowTwoLeadersOfOneTerm(t *testing.T) {
-	var tracker leaderTracker
-	tracker.add(parsePoll("1@5 1@5 1@5"))
+func TestTermsAreCountedOnOnlyAfterARestart(t *testing.T) {
+	for name, c := range map[string]struct{ polls, claims string }{
+		"two nodes lead one term": {"1@5 1@5 1@5, 1@5 2@5 2@5, 1@5 2@5 2@5, 1@5 2@5 2@5", "n1@5 n2@5"},
+		"the term fails to rise":  {"1@5 1@5 1@5, - 2@5 2@5, - 2@5 2@5, 2@5 2@5 2@5, 2@5 2@5 2@5", "n1@5 n2@5"},
+		"all nodes restart":       {"1@1 1@1 1@1, - - -, - 2@1 -, 2@1 2@1 2@1, 2@1 2@1 2@1", "n1@1 n2@2"},
+		"the old leader stays up": {"1@2 1@2 1@2, 1@2 2@1 2@1, 1@2 2@1 2@1, 1@2 3@2 3@2", "n1@2 n2@3 n3@4"},
+	} {
+		var stored []expect.Observation
+		for i, poll := range strings.Split(c.polls, ",") {
+			for _, o := range parsePoll(poll) {
+				o.Asked = time.Duration(i)
+				stored = append(stored, o)
+			}
+		}
 
-	split := parsePoll("1@5 2@5 2@5")
-	for range 3 {
-		tracker.add(split)
-		require.Equal(t, tracker.withRisingTerm(split[0]).Term, tracker.withRisingTerm(split[1]).Term)
+		var claims []string
+		for _, o := range withRisingTerms(stored) {
+			if claim := fmt.Sprintf("%s@%d", o.Node, o.Term); o.Leads && !slices.Contains(claims, claim) {
+				claims = append(claims, claim)
+			}
+		}
+		require.Equal(t, c.claims, strings.Join(claims, " "), name)
 	}
 }
