@@ -18,7 +18,7 @@ func (t Test) descriptionHint(v checker.Verdict, faults []history.Span) []string
 	if command == "" || !isViolatedWithoutFaults(v, faults) {
 		return nil
 	}
-	if len(unconfirmed(t.Deviations)) > 0 { // a fault may have been needed after all
+	if len(asPendingKills(t.Deviations)) > 0 { // a fault may have been needed after all
 		return nil
 	}
 	return []string{"No fault was needed for this, so it is a bug in the store's normal operation, or a mistake in the " +

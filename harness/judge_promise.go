@@ -68,10 +68,17 @@ func (r *run) recordOutages() {
 		}
 	}
 
+	certain := findOutages(down, r.test.roles())
+
+	isNoCrash := func(d nemesis.Deviation) bool { return !promise.IsCrash(d.Kind, r.test.Defined) }
+	mayBeDown := asPendingKills(slices.DeleteFunc(r.injector.Deviations(), isNoCrash))
+	r.outcome.Outages = findOutages(append(down, mayBeDown...), r.test.roles())
+
 	// A loss of data in an outage that may not have happened proves nothing either way.
-	mayBeDown := append(asPendingKills(r.test.unconfirmedCrashes(r.outcome.Deviations)), down...)
-	r.outcome.Outages = findOutages(mayBeDown, r.test.roles())
-	if len(r.outcome.Outages) > len(findOutages(down, r.test.roles())) {
+	isDoubtful := func(o Outage) bool {
+		return !slices.ContainsFunc(certain, func(c Outage) bool { return c.From <= o.To && o.From <= c.To })
+	}
+	if slices.ContainsFunc(r.outcome.Outages, isDoubtful) {
 		r.note(problemNote, "a fault that was not confirmed may have stopped all nodes, and the store keeps nothing on disk")
 	}
 }

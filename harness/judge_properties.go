@@ -94,7 +94,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		{generalCheck, invariants},
 
-		// Unknown if a node's log cannot be read.
+		// Unknown if a node's log cannot be read, or only an unconfirmed fault excuses its crash.
 		{watchCheck, noCrashes(kinds)},
 
 		// Unknown if a node exited on its own or did not come back in time, or its failure to start is in doubt.
@@ -289,15 +289,12 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-
-		altersMembers := func(d nemesis.Deviation) bool { return d.AltersMembers }
-		knowsMajority := r.Test.Observed.Voters && !slices.ContainsFunc(r.Test.Deviations, altersMembers)
 		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.maySkipFaults(),
 			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
-			Voters:      knowsMajority && len(r.Test.Problems) == 0,
-			Unconfirmed: asPendingKills(unconfirmed(r.Test.Deviations)),
+			Voters:      r.Test.Observed.Voters && len(r.Test.Problems) == 0,
+			Unconfirmed: asPendingKills(r.Test.Deviations),
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}
 }
@@ -385,7 +382,15 @@ func noCrashes(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{"no server crashed", func() checker.Verdict {
-			return r.checkNoCrashes(excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts), allowed)
+			v := r.checkNoCrashes(excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts), allowed)
+			if v.Status != checker.Valid || len(r.Test.Deviations) == 0 {
+				return v
+			}
+
+			if crash := r.checkNoCrashes(excusedNodes(applied, nil, r.Test.HeldStarts), allowed); crash.Status == checker.Invalid {
+				return unproved("%s A fault that was not confirmed may be the cause.", crash.Reason)
+			}
+			return v
 		}})
 	}
 }

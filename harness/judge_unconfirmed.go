@@ -9,48 +9,51 @@ import (
 )
 
 // This file tells the checks of the faults that may have been in force, although no probe confirmed them. Such a fault
-// proves nothing, so it is neither in the history's faults nor in schedule.yaml. But it excuses whatever a confirmed one
-// would.
+// proves nothing, so it is neither in the history's faults nor in schedule.yaml. But the store is not blamed for a
+// failure that it may explain.
 
-// unconfirmed returns those of the deviations in which a fault may or may not have been in force.
-func unconfirmed(all []nemesis.Deviation) []nemesis.Deviation {
-	return slices.DeleteFunc(slices.Clone(all), func(d nemesis.Deviation) bool { return d.Cause != nemesis.FaultUnconfirmed })
+// pendingKill stands for the worst that an uncertain fault may have done: a kill of its targets that is being injected all
+// the time. The targets then count neither as healthy nor as certainly down.
+type pendingKill struct {
+	nemesis.Kill
+	standsFor nemesis.Deviation
 }
 
-// asPendingKills returns a step for each fault that stands for the worst that it may have done: a kill of its targets
-// that is being injected all the time. The targets then count neither as healthy nor as certainly down.
-func asPendingKills(faults []nemesis.Deviation) (kills nemesis.Schedule) {
-	for _, d := range faults {
-		kill := pendingKill{nemesis.Kill{Targets: nemesis.Targets{Names: d.Targets}}, d.Kind}
-		kills = append(kills, nemesis.Step{Begun: max(d.From, time.Nanosecond), At: d.To, Fault: kill}) // 0 means unset
+func (k pendingKill) String() string { return k.standsFor.Kind + " (not confirmed)" }
+
+func (k pendingKill) Bind(nemesis.View) (nemesis.Fault, error) { return k, nil }
+
+// Damage implements [nemesis.Fault]. After a momentary fault, the checks no longer rely on the size of a majority.
+func (k pendingKill) Damage() nemesis.Damage {
+	return nemesis.Damage{Nodes: k.standsFor.Targets, Momentary: k.standsFor.AltersMembers}
+}
+
+// asPendingKills returns a step with a [pendingKill] for each uncertain fault.
+func asPendingKills(deviations []nemesis.Deviation) (kills nemesis.Schedule) {
+	for _, d := range deviations {
+		if d.IsUncertain() {
+			begun := max(d.From, time.Nanosecond) // 0 means unset
+			kills = append(kills, nemesis.Step{Begun: begun, At: d.To, Fault: pendingKill{standsFor: d}})
+		}
 	}
 	return kills
 }
 
-// pendingKill is a kill that stands for an unconfirmed fault, and is described as that fault.
-type pendingKill struct {
-	nemesis.Kill
-	standsFor string // a kind of fault
-}
-
-func (k pendingKill) String() string { return k.standsFor + " (not confirmed)" }
-
-// unconfirmedCrashes returns those of the deviations in which nodes may have crashed.
-func (t Test) unconfirmedCrashes(all []nemesis.Deviation) []nemesis.Deviation {
-	return slices.DeleteFunc(unconfirmed(all), func(d nemesis.Deviation) bool { return !promise.IsCrash(d.Kind, t.Defined) })
-}
-
 // crashFinder returns the rule by which the checks find the run's crashes.
 func (t Test) crashFinder() promise.CrashFinder {
-	return promise.CrashFinder{Defined: t.Defined, Unconfirmed: len(t.unconfirmedCrashes(t.Deviations)) > 0}
+	isUnrecordedCrash := func(d nemesis.Deviation) bool {
+		isPartial := slices.ContainsFunc(t.PartialFaults, func(at time.Duration) bool { return d.From <= at && at <= d.To })
+		return d.Cause == nemesis.FaultUnconfirmed && !isPartial && promise.IsCrash(d.Kind, t.Defined)
+	}
+	return promise.CrashFinder{Defined: t.Defined, Unconfirmed: slices.ContainsFunc(t.Deviations, isUnrecordedCrash)}
 }
 
 // settleTime returns how long replicas that may lag get to agree after the main phase. The time for which a fault may
 // have outlasted that phase is added to the store's own.
 func (t Test) settleTime() time.Duration {
 	var overrun time.Duration
-	for _, d := range unconfirmed(t.Deviations) {
-		overrun = max(overrun, d.To-time.Duration(t.Time))
+	for _, kill := range asPendingKills(t.Deviations) {
+		overrun = max(overrun, kill.At-time.Duration(t.Time))
 	}
 	return t.RecoveryTime() + overrun
 }

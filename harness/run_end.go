@@ -110,6 +110,9 @@ func (r *run) finish(sys cluster.System) {
 	r.outcome.Bypass = r.injector.Bypass()
 	r.outcome.Fired = r.injector.Fired()
 	r.outcome.PartialFaults = r.injector.Partial()
+	if r.test.Crash == KeepsAcknowledged && r.test.withOutcome(r.outcome).crashFinder().Unconfirmed {
+		r.note(problemNote, "a crash that was not confirmed may have let the store take back unacknowledged writes")
+	}
 	r.note(warningNote, r.injector.Unobserved()...)
 	r.noteExitAdvice()
 	r.recordTested()

@@ -26,6 +26,7 @@ type mishap struct {
 	action    string        // the start of the action's name: "inject", "look at" or "heal"
 	err       error         // the action's result
 	takes     time.Duration // until that result
+	after     time.Duration // earlier tries succeed
 	always    bool          // later tries go wrong too
 	hasEffect bool          // the action does its work all the same
 }
@@ -47,17 +48,18 @@ var mishaps = map[string]mishap{
 // only pretends to carry out the injector's actions.
 type unreliableRuntime struct {
 	*fake
-	fault  nemesis.Fault
+	needs  []cluster.Capability
 	mishap mishap
 
 	impairedUntil time.Duration
 	outage        history.Period // in which the store serves nothing without a reason
+	needsNoQuorum bool           // the store has voters, and yet serves under every fault
 	lastWords     string         // in the logs of the victims
 	victims       []history.NodeID
 }
 
 func (u *unreliableRuntime) Offers(cluster.System) cluster.Offers {
-	return cluster.Offer(append(u.fault.Needs(), cluster.CanInspect)...)
+	return cluster.Offer(append(u.needs, cluster.CanInspect, cluster.CanTellStatus)...)
 }
 
 func (u *unreliableRuntime) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
@@ -65,8 +67,16 @@ func (u *unreliableRuntime) Start(context.Context, cluster.System, history.Objec
 }
 
 func (u *unreliableRuntime) Invoke(p history.Process, n history.NodeID, in history.Input) {
-	u.dead = u.now < u.impairedUntil || u.outage.From <= u.now && u.now < u.outage.To
+	u.dead = u.now < u.impairedUntil && !u.needsNoQuorum || u.outage.From <= u.now && u.now < u.outage.To
 	u.fake.Invoke(p, n, in)
+}
+
+func (u *unreliableRuntime) Status(ctx context.Context, n history.NodeID) (cluster.Status, error) {
+	status, err := u.fake.Status(ctx, n)
+	if u.needsNoQuorum {
+		status.Members = []cluster.Member{{Voter: true}}
+	}
+	return status, err
 }
 
 func (u *unreliableRuntime) Log(_ context.Context, n history.NodeID, w io.Writer) (err error) {
@@ -85,7 +95,7 @@ func (u *unreliableRuntime) Act(a *cluster.Action) {
 	}
 
 	m := mishap{action: actions[i], hasEffect: actions[i] != "look at"}
-	if u.mishap.action == m.action {
+	if u.mishap.action == m.action && u.now >= u.mishap.after {
 		m = u.mishap
 		if !m.always {
 			u.mishap = mishap{}
@@ -109,7 +119,6 @@ func (u *unreliableRuntime) Act(a *cluster.Action) {
 
 // check runs the fault from second 1 to 6. It expects no service meanwhile, and service from second 9 to 14.
 func (u *unreliableRuntime) check(t *testing.T, f nemesis.Fault, test Test) Result {
-	u.fault = f
 	available := func(is string) nemesis.Expectations {
 		return nemesis.Expectations{{Of: nemesis.ExpectAvailable, Is: is}}
 	}
@@ -122,10 +131,19 @@ func (u *unreliableRuntime) check(t *testing.T, f nemesis.Fault, test Test) Resu
 		s[0].Expect = append(available("false"), nemesis.Expectation{Of: nemesis.ExpectRecovery, Is: "7s"})
 		s = append(s, nemesis.Step{At: time.Second, For: 4 * time.Second, Expect: available("false")})
 	}
+	return u.checkSchedule(t, s, test)
+}
+
+func (u *unreliableRuntime) checkSchedule(t *testing.T, s nemesis.Schedule, test Test) Result {
+	for _, step := range s {
+		if step.Fault != nil {
+			u.needs = append(u.needs, step.Fault.Needs()...)
+		}
+	}
 
 	test.Name, test.Workload, test.Nodes, test.Seed = "fake", "register", u.Nodes(), 1
 	test.Clients, test.Keys, test.OpsPerKey, test.Rate = 3, 3, 1000, 20
-	test.Time, test.Nemesis = Duration(16*time.Second), []string{f.Kind()}
+	test.Time, test.Nemesis = Duration(16*time.Second), s.Kinds()
 	test.Recover = Duration(10 * time.Second)
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
 	require.NoError(t, err)
@@ -226,5 +244,74 @@ func TestAnUnconfirmedKillMayEmptyOnlyAStoreWithoutADisk(t *testing.T) {
 		u.forgets = 3
 		r := u.check(t, nemesis.Kill{Targets: allNodes}, Test{Crash: crash})
 		require.Equal(t, want, r.Checks.Status, r.Reason)
+	}
+}
+
+func TestAFailedFaultCastsDoubtOnlyOnItsConsequences(t *testing.T) {
+	const (
+		killAll      = "at: 1s, for: 2s, fault: kill, targets: all"
+		twoTransfers = "at: 7s, fault: transfer; at: 10s, fault: transfer"
+		twoLimits    = "at: 1s, for: 1s, fault: memory, targets: [n1], mib: 16; at: 10s, for: 1s, fault: memory, targets: [n2], mib: 16"
+		service      = "at: 11s, for: 4s, expect: {available: true}"
+	)
+	lateRefusal := mishap{action: "inject", err: errRefused, after: 10 * time.Second}
+	failedHealing := mishap{action: "heal", err: errRefused, takes: 5 * time.Second}
+
+	for name, c := range map[string]struct {
+		runtime      unreliableRuntime
+		crash, steps string
+		want         checker.Status
+		reason       string
+	}{
+		"a step that waits for it comes late": {
+			runtime: unreliableRuntime{mishap: failedHealing},
+			steps:   killAll + "; after: [step 1 is over, 1s], for: 4s, fault: kill, targets: all; " + service,
+			want:    checker.Unknown, reason: "behind its schedule",
+		},
+		"a step that needs its targets comes late": {
+			runtime: unreliableRuntime{mishap: failedHealing},
+			steps:   killAll + "; at: 4s, for: 5s, fault: kill, targets: all; " + service,
+			want:    checker.Unknown, reason: "but the kill fault",
+		},
+		"an earlier outage stands": {
+			runtime: unreliableRuntime{mishap: lateRefusal, outage: history.Period{From: 2 * time.Second, To: 6 * time.Second}},
+			steps:   twoTransfers + "; at: 1s, for: 14s, expect: {available: true}",
+			want:    checker.Invalid, reason: "writes were expected",
+		},
+		"a later outage stands": {
+			runtime: unreliableRuntime{mishap: lateRefusal, outage: history.Period{From: 12 * time.Second, To: 15 * time.Second}},
+			steps:   twoTransfers + "; at: 1s, for: 14s, expect: {available: true}",
+			want:    checker.Invalid, reason: "writes were expected",
+		},
+		"an earlier write without a quorum stands": {
+			runtime: unreliableRuntime{mishap: lateRefusal, needsNoQuorum: true},
+			steps:   "at: 1s, for: 5s, fault: partition, groups: [[n1], [n2], [n3]]; " + twoTransfers,
+			want:    checker.Invalid, reason: "no node was connected to a majority",
+		},
+		"a crash that it may explain does not pass": {
+			runtime: unreliableRuntime{mishap: lateRefusal, victims: []history.NodeID{"n2"}, lastWords: panicInLog},
+			steps:   twoLimits,
+			want:    checker.Unknown, reason: "n2 crashed",
+		},
+		"it may have rolled back writes": {
+			runtime: unreliableRuntime{mishap: lateRefusal}, crash: KeepsAcknowledged, steps: twoLimits,
+			want: checker.Unknown, reason: "take back",
+		},
+		"a failed restart is no further crash": {
+			runtime: unreliableRuntime{mishap: failedHealing}, crash: KeepsAcknowledged, steps: killAll, want: checker.Valid,
+		},
+		"a failed restart is no further outage": {
+			runtime: unreliableRuntime{mishap: failedHealing}, crash: KeepsNothing, steps: killAll, want: checker.Valid,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := nemesis.ReadSchedule(strings.NewReader("- {"+strings.ReplaceAll(c.steps, "; ", "}\n- {")+"}"), nemesis.Kinds())
+			require.NoError(t, err)
+
+			c.runtime.fake = newFake()
+			r := c.runtime.checkSchedule(t, s, Test{Crash: c.crash})
+			require.Equal(t, c.want, r.Checks.Status, r.Reason)
+			require.Contains(t, fmt.Sprint(r.Checks.Parts), c.reason)
+		})
 	}
 }

@@ -186,6 +186,7 @@ func delayed(s nemesis.Schedule, by time.Duration) nemesis.Schedule {
 // reads, and tests whether the recovery is complete.
 func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	r.recordHealing(healed)
+	r.outcome.Deviations = r.injector.Deviations()
 	r.poller.resetBackoff()
 	within := r.test.RecoveryTime()
 	deadline := healed + within
@@ -246,7 +247,7 @@ func (r *run) readAndProbe(ctx context.Context, healed, deadline time.Duration) 
 	}
 	serves = r.loop.Counts().OK > before
 	if serves { // if no final read succeeded, reads from each node would fail too
-		if err := r.readReplicas(ctx, healed+r.test.RecoveryTime()); err != nil {
+		if err := r.readReplicas(ctx, healed+r.test.withOutcome(r.outcome).settleTime()); err != nil {
 			return false, err
 		}
 	}

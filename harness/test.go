@@ -245,7 +245,7 @@ type Test struct {
 	Outages []Outage `json:"outages,omitempty" part:"outcome"`
 	// PartialFaults holds the times, in nanoseconds, of the recorded faults that are only a part of a failed injection.
 	PartialFaults []time.Duration `json:"partial_faults,omitempty" part:"outcome"`
-	// Deviations lists the periods in which a fault was unconfirmed, late or skipped.
+	// Deviations lists the periods in which a fault was unconfirmed, unhealed, late or skipped.
 	Deviations []nemesis.Deviation `json:"deviations,omitempty" part:"outcome"`
 	// Problems lists the failures of the harness or of a node that the history does not record. A run with
 	// problems is never judged valid, but it can still show a violation.

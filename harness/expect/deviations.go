@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"senkei/checker"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -11,18 +12,60 @@ import (
 // This file keeps a store from being blamed for faults that did not follow the schedule. An expectation is written for
 // the schedule, so it may well fail under other faults.
 
-// describeDeviation returns a clause on a deviation that may explain why e was not met in the window, or "".
-func (e Expectation) describeDeviation(seen runData, window history.Span) string {
-	for _, d := range seen.deviations {
-		if e.mayBeUpsetBy(d, seen, window) {
-			return fmt.Sprintf("the %s fault %s from %s to %s", d.Kind, deviationVerbs[d.Cause], formatTime(d.From), formatTime(d.To))
+// checkWindow checks e in one window. A violation becomes Unknown if a deviation may be its cause.
+func (e Expectation) checkWindow(seen runData, window history.Span) checker.Verdict {
+	check, known := checks[e.Of]
+	if !known {
+		return unknown("this version of Senkei does not know this expectation")
+	}
+
+	// checkRecovery looks for deviations itself, because its deadlines are not those of the window.
+	v := check(e, seen, window)
+	if v.Status != checker.Invalid || e.Of == nemesis.ExpectRecovery {
+		return v
+	}
+	d, found := e.findDeviation(seen, window)
+	if !found {
+		return v
+	}
+
+	// The violation may also show before the deviation, or after the store has served again.
+	parts := []history.Span{{Start: window.Start, End: d.From}}
+	if write, served := seen.firstWrite(d.To, window.End); served {
+		parts = append(parts, history.Span{Start: write.End, End: window.End})
+	}
+	for _, part := range parts {
+		if e.holdsThroughout() && part.Start < part.End {
+			if inPart := e.checkWindow(seen, part); inPart.Status == checker.Invalid {
+				return inPart
+			}
 		}
 	}
-	return ""
+	return unknown("%s, but %s", v.Reason, describeDeviation(d))
+}
+
+// holdsThroughout reports whether e must hold in every part of its window, and not only once.
+func (e Expectation) holdsThroughout() bool {
+	return e.needsOutage() || e.Is == "true" || e.Is == "one"
+}
+
+// findDeviation returns a deviation that may explain why e was not met in the window.
+func (e Expectation) findDeviation(seen runData, window history.Span) (_ nemesis.Deviation, found bool) {
+	for _, d := range seen.deviations {
+		if e.mayBeUpsetBy(d, seen, window) {
+			return d, true
+		}
+	}
+	return nemesis.Deviation{}, false
+}
+
+func describeDeviation(d nemesis.Deviation) string {
+	return fmt.Sprintf("the %s fault %s from %s to %s", d.Kind, deviationVerbs[d.Cause], formatTime(d.From), formatTime(d.To))
 }
 
 var deviationVerbs = map[nemesis.DeviationCause]string{
 	nemesis.FaultUnconfirmed: "may or may not have been in force",
+	nemesis.FaultUnhealed:    "may or may not have lasted",
 	nemesis.FaultLate:        "was behind its schedule, and lasted",
 	nemesis.FaultSkipped:     "was not injected as planned",
 }
@@ -32,8 +75,8 @@ func (e Expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window hist
 	switch {
 	case d.From >= window.End:
 		// Logs may become equal at any time until the run ends, unless a fault is left.
-		return e.Of == nemesis.ExpectLogs && d.Cause == nemesis.FaultUnconfirmed && !seen.observedUntil(d.To)
-	case d.Step == e.Step && d.Cause != nemesis.FaultUnconfirmed:
+		return e.Of == nemesis.ExpectLogs && d.IsUncertain() && !seen.observedUntil(d.To)
+	case d.Step == e.Step && !d.IsUncertain():
 		return false // the window follows the step's own fault
 	case e.needsOutage():
 		return d.To > window.Start && !seen.isLostDuring(window)

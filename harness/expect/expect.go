@@ -106,21 +106,9 @@ var checks = map[nemesis.Observable]func(Expectation, runData, history.Span) che
 // one verdict per interval. If the step's fault was never in force, there are no such intervals, and the
 // result is a single Unknown verdict.
 func (e Expectation) check(seen runData) []checker.Verdict {
-	judge, known := checks[e.Of]
 	var verdicts []checker.Verdict
 	for _, window := range e.windows(seen) {
-		v := unknown("this version of Senkei does not know this expectation")
-		if known {
-			v = judge(e, seen, window)
-		}
-
-		// checkRecovery looks for deviations itself, because its deadlines are not those of the window.
-		if v.Status == checker.Invalid && e.Of != nemesis.ExpectRecovery {
-			if deviation := e.describeDeviation(seen, window); deviation != "" {
-				v = unknown("%s, but %s", v.Reason, deviation)
-			}
-		}
-
+		v := e.checkWindow(seen, window)
 		v.Property = fmt.Sprintf("%s, step %d (%s)", e.Expectation, e.Step, window.Text)
 		if v.Status == checker.Invalid {
 			v.Kind = missed

@@ -44,7 +44,7 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 	for _, from := range moments {
 		op, served := seen.firstWrite(from, from+e.Within())
 		doubt := seen.describeDoubtOnOutage(from, from+e.Within())
-		deviation := e.describeDeviation(seen, history.Span{Start: from, End: from + e.Within()})
+		deviation, isUpset := e.findDeviation(seen, history.Span{Start: from, End: from + e.Within()})
 		switch {
 		case served:
 			took = max(took, op.End-from)
@@ -53,8 +53,8 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 		case !seen.isHealthyDuring(from, from+e.Within()):
 			return unknown("no write succeeded within %v of %s, but it is not certain that %s",
 				e.Within(), formatTime(from), seen.terms.condition)
-		case deviation != "":
-			return unknown("no write succeeded within %v of %s, but %s", e.Within(), formatTime(from), deviation)
+		case isUpset:
+			return unknown("no write succeeded within %v of %s, but %s", e.Within(), formatTime(from), describeDeviation(deviation))
 		case doubt != "":
 			return unknown("%s", doubt)
 		default:

@@ -27,6 +27,7 @@ type attempt struct {
 	leader, guess history.NodeID
 	triggered     string
 
+	planned   time.Duration // when a step that waits for no events should have begun
 	begun     time.Duration
 	injected  time.Duration // when the fault was confirmed, or the injection failed
 	ended     time.Duration // when the healing began, the injection failed, or a vanished fault was last seen
@@ -58,7 +59,7 @@ func newAttempt(s *step, bound nemesis.Fault, leader history.NodeID, now time.Du
 	return &attempt{
 		step: s, fault: bound, targets: nemesis.HitBy(bound), isRetry: s.injectErr != nil,
 		leader: leader, guess: s.Guess, triggered: s.describeTrigger(),
-		begun: now, injected: never, ended: never, healBegan: never, healed: never,
+		planned: s.plannedStart(), begun: now, injected: never, ended: never, healBegan: never, healed: never,
 	}
 }
 

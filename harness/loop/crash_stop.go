@@ -44,6 +44,10 @@ func (lc *lifecycle) crashedNodes() (crashed []history.NodeID) {
 
 // lastingCrashes returns the attempts that are still in force, although their steps have finished.
 func (lc *lifecycle) lastingCrashes() []*attempt {
+	if !lc.isCrashStop() {
+		return nil
+	}
+
 	lasting := lc.selectAttempts(func(a *attempt) bool { return a.isInForce() && a.step.stage == finished })
 	slices.SortStableFunc(lasting, func(a, b *attempt) int { return cmp.Compare(a.healBegan, b.healBegan) })
 	return lasting

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -22,20 +23,25 @@ func (inj *Injector) Deviations() (all []nemesis.Deviation) {
 		}
 		d := nemesis.Deviation{Step: a.step.id, Kind: a.fault.Kind(), To: min(a.healed, now)}
 
-		if a.isConfirmed() && (a.isRetry || a.isSlow(a.begun, a.injected)) {
+		if a.isConfirmed() && a.isLate(all) {
 			d.Cause, d.From = nemesis.FaultLate, a.begun
 			all = append(all, d)
 		}
 
-		if d.From = a.unconfirmedSince(now); d.From != never {
+		switch {
+		case !a.isConfirmed():
 			damage := a.fault.Damage()
-			d.Cause = nemesis.FaultUnconfirmed
-			d.Targets, _ = targetsOf(a.fault)
+			d.Cause, d.From = nemesis.FaultUnconfirmed, a.begun
 			d.Unsurvivable = !nemesis.Survivable(a.fault)
 			d.AltersReplicas = len(damage.Lost) > 0 || slices.Contains(a.fault.Needs(), cluster.CanUpgrade)
 			d.AltersMembers = len(damage.Removed) > 0 || damage.Momentary
-			all = append(all, d)
+		case a.vanished.err != nil, a.runtimeFailedToHeal, a.wasSlowToHeal(now):
+			d.Cause, d.From = nemesis.FaultUnhealed, a.ended
+		default:
+			continue
 		}
+		d.Targets, _ = targetsOf(a.fault)
+		all = append(all, d)
 	}
 
 	for _, m := range inj.faults.misses {
@@ -48,26 +54,41 @@ func (inj *Injector) Deviations() (all []nemesis.Deviation) {
 	return all
 }
 
-// unconfirmedSince returns the time from which nobody knew whether the attempt's fault was in force, until it was
-// confirmed as healed. It returns never if the attempt took its usual course.
-func (a *attempt) unconfirmedSince(now time.Duration) time.Duration {
-	switch {
-	case !a.isConfirmed():
-		return a.begun
-	case a.vanished.err != nil, a.runtimeFailedToHeal, a.isSlow(a.ended, min(a.healed, now)):
-		return a.ended
+// isLate reports whether a confirmed fault came behind its schedule through no fault of the store. It may have been held
+// up by one of the earlier deviations.
+func (a *attempt) isLate(earlier []nemesis.Deviation) bool {
+	if a.isRetry || a.wasSlowToInject() {
+		return true
+	}
+
+	return slices.ContainsFunc(earlier, func(d nemesis.Deviation) bool {
+		if len(a.step.After) > 0 {
+			return slices.ContainsFunc(a.step.After, func(e nemesis.Event) bool { return e.Step() == d.Step })
+		}
+		return d.To > a.planned && a.begun-a.planned > slownessMax
+	})
+}
+
+func (a *attempt) wasSlowToInject() bool {
+	isSlow := a.injected-a.begun > slownessMax
+	switch a.fault.(type) {
+	case nemesis.Kill, nemesis.Power, nemesis.Memory: // only their healing waits for the nodes
+		return isSlow
 	default:
-		return never
+		return isSlow && !waitsForNodes(a.fault)
 	}
 }
 
-// isSlow reports whether Senkei took too long for an injection or a healing between the given times. The time that nodes
-// take to stop, start or answer is the store's own, and so is no excuse.
-func (a *attempt) isSlow(from, to time.Duration) bool {
-	damage := a.fault.Damage()
-	waitsForNodes := len(damage.Nodes) > 0 && !leavesProcessesAlive(a.fault)
-	if waitsForNodes || damage.Momentary {
+func (a *attempt) wasSlowToHeal(now time.Duration) bool {
+	if waitsForNodes(a.fault) || errors.Is(a.healErr, cluster.ErrExited) {
 		return false
 	}
-	return to-from > slownessMax
+	return min(a.healed, now)-a.ended > slownessMax
+}
+
+// waitsForNodes reports whether f needs nodes to stop, start or answer. The time for that is the store's own, and so is
+// no excuse.
+func waitsForNodes(f nemesis.Fault) bool {
+	stopsNodes := len(f.Damage().Nodes) > 0 && !leavesProcessesAlive(f)
+	return stopsNodes || f.Damage().Momentary
 }

@@ -37,8 +37,7 @@ import (
 // vanished or was abandoned.
 //
 // But a fault that failed at any stage never counts as absent. The checks get its time from [Injector.Deviations]: its
-// targets do not count as healthy, it excuses whatever the fault would, and an expectation that it may have upset is
-// unknown.
+// targets do not count as healthy, and a crash, a loss or a missed expectation that it may explain leaves the run unknown.
 //
 // A store that promises only crash-stop has one shortcut: its kills are never healed; see [lifecycle.leaveCrashed].
 

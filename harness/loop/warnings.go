@@ -60,7 +60,7 @@ func (inj *Injector) Unobserved() (texts []string) {
 	for _, a := range inj.faults.attempts {
 		end := min(a.healed, inj.cluster.Now())
 		switch {
-		case a.injectErr != nil && a.isSlow(a.begun, end):
+		case a.injectErr != nil && a.wasSlowToInject():
 			texts = append(texts, fmt.Sprintf("Step %d was not confirmed, but may have been in force from %v to %v.",
 				a.step.writtenNumber(), a.begun.Round(time.Millisecond), end.Round(time.Millisecond)))
 		case a.unobserved.err != nil && !described[a.step]:
