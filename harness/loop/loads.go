@@ -142,8 +142,9 @@ func (l *loads) admitLateReads(s *step, n history.NodeID, now time.Duration) adm
 
 // admitStrandedWrites implements [nemesis.StrandedWrites].
 func (l *loads) admitStrandedWrites(s *step, n history.NodeID, now time.Duration) admission {
+	mayLead := n == l.leader() || l.leader() == ""
 	switch {
-	case s.stage == waiting && (n == l.leader() || l.leader() == ""): // the targets have yet to be chosen
+	case s.stage == waiting && mayLead: // the targets have yet to be chosen
 		return allRequests
 	case s.stage != waiting && s.hasTarget(n):
 		if l.refusesWrites[s.attempt] { // further writes would only wait there, and then lengthen the next leader's log

@@ -67,8 +67,12 @@ func leavesProcessesAlive(f nemesis.Fault) bool {
 // node had crashed before it was paused, or if it opened its port before it exited.
 func exitExplains(ctx context.Context, c cluster.Cluster, f nemesis.Fault, failure error) bool {
 	wasRestarted := slices.Contains(f.Needs(), cluster.CanKill) && errors.Is(failure, nemesis.ErrProbeMismatch)
+	if !wasRestarted && !leavesProcessesAlive(f) {
+		return false
+	}
+
 	inspector, err := cluster.As[cluster.Inspector](c)
-	if err != nil || !wasRestarted && !leavesProcessesAlive(f) {
+	if err != nil {
 		return false
 	}
 	return slices.ContainsFunc(f.Damage().Nodes, func(n history.NodeID) bool {

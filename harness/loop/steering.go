@@ -345,9 +345,13 @@ func (s *steering) noteChange(op history.Op, slot int) {
 		delete(s.isNew, s.changed[0])
 		s.changed = s.changed[1:]
 	}
+
+	if op.In.F == history.Release || !s.loads.hasLoad(nemesis.IdleSessions, op.End) {
+		return
+	}
 	_, hasResting := s.resting[key]
 	leavesMost := 2*(len(s.resting)+1) <= len(s.loop.clients.bySlot)
-	if !hasResting && leavesMost && op.In.F != history.Release && s.loads.hasLoad(nemesis.IdleSessions, op.End) {
+	if !hasResting && leavesMost {
 		s.resting[key] = slot
 	}
 }
