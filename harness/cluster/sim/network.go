@@ -160,6 +160,23 @@ func (n *network) send(from, to *server, p packet, describe func() (kind, text s
 	}
 }
 
+// lingeringDelayMax is the longest delay that messages keep after it is healed. Later messages queue behind them, so a
+// longer one would block a link that counts as healthy.
+const lingeringDelayMax = 4 * time.Second
+
+// release makes the messages in flight on the link of f due now, in the order in which they were sent.
+func (n *network) release(f *linkFaults) {
+	q := &n.w.queue
+	for i, item := range q.heap {
+		e := &q.events[item.event]
+		if e.kind == onPacket && n.faultsOn(e.from, e.server) == f {
+			item.at = n.w.now
+			q.siftUp(i, item) // moves only items that the loop has passed
+			n.link(e.from, e.server).lastArrival = n.w.now
+		}
+	}
+}
+
 // delivery says whether and when a message arrives, as drawn by drawDelivery.
 type delivery struct {
 	lost            bool

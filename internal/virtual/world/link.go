@@ -3,6 +3,7 @@
 package world
 
 import (
+	"container/heap"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -45,12 +46,35 @@ func (w *World) Cut(from, to *Host) {
 // Mend undoes [World.Cut].
 func (w *World) Mend(from, to *Host) { w.link(from, to).cut = false }
 
-// Shape degrades a link, or restores it if t is zero. Packets that are on their way keep their delay. Of the fields of
-// t, Duplicate, Reorder and Corrupt have no effect.
+// Shape degrades a link, or restores it if t is zero. Packets that are on their way keep their delay, but see
+// lingeringDelayMax. Of the fields of t, Duplicate, Reorder and Corrupt have no effect.
 func (w *World) Shape(from, to *Host, t cluster.Traffic) {
 	l := w.link(from, to)
+	longestDelay := max(l.busy-w.now, 0) + l.traffic.Delay + l.traffic.Jitter
+	if t == (cluster.Traffic{}) && longestDelay > lingeringDelayMax {
+		w.release(l)
+	}
+
 	l.traffic, l.busy = t, 0
 	watchConnections(from, to)
+}
+
+// lingeringDelayMax is the longest delay that TCP segments keep when their link is restored. Later segments queue
+// behind them, so a longer one would block a link that counts as healthy.
+const lingeringDelayMax = 4 * time.Second
+
+// release makes the TCP segments that are on their way over l due now.
+func (w *World) release(l *link) {
+	for _, e := range w.events {
+		if e.stream == nil || e.stream.link != l {
+			continue
+		}
+		e.at = w.now
+		for i, seg := range e.stream.segments {
+			e.stream.segments[i].arrival = max(w.now, seg.sent)
+		}
+	}
+	heap.Init(&w.events)
 }
 
 // arrival returns the time at which a packet arrives, unless it is dropped.

@@ -71,9 +71,12 @@ func (st *stream) send(now time.Duration, seg segment) {
 	}
 	st.segments = append(st.segments, seg)
 	if last < 0 {
-		st.target.world.at(seg.arrival, st.deliver)
+		st.deliverAt(seg.arrival)
 	}
 }
+
+// deliverAt schedules the next delivery, in an event that [World.release] can find.
+func (st *stream) deliverAt(t time.Duration) { st.target.world.at(t, st.deliver).stream = st }
 
 // deliver hands over the segments that are due.
 func (st *stream) deliver() {
@@ -103,7 +106,7 @@ func (st *stream) deliver() {
 		st.removeFirst()
 	}
 	if len(st.segments) > 0 {
-		w.at(st.segments[0].arrival, st.deliver)
+		st.deliverAt(st.segments[0].arrival)
 	}
 }
 
@@ -165,7 +168,7 @@ func (st *stream) retransmit(now time.Duration) {
 	deadline := st.stalledSince + cmp.Or(st.from.options.userTimeout, limit)
 	if now < deadline {
 		st.timeout = min(max(2*st.timeout, firstTimeout), lastTimeout)
-		st.target.world.at(min(now+st.timeout, deadline), st.deliver)
+		st.deliverAt(min(now+st.timeout, deadline))
 		return
 	}
 	st.segments = nil

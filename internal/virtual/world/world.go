@@ -245,15 +245,18 @@ func (w *World) horizon(p *Process) time.Duration {
 }
 
 // at schedules do. It runs while the driver coordinates.
-func (w *World) at(t time.Duration, do func()) {
+func (w *World) at(t time.Duration, do func()) *event {
 	w.scheduled++
-	heap.Push(&w.events, &event{t, w.scheduled, do})
+	e := &event{at: t, order: w.scheduled, do: do}
+	heap.Push(&w.events, e)
+	return e
 }
 
 type event struct {
-	at    time.Duration
-	order uint64
-	do    func()
+	at     time.Duration
+	order  uint64
+	do     func()
+	stream *stream // set if the event delivers its segments
 }
 
 type eventQueue []*event
