@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -85,6 +86,17 @@ func TestGRPCAndNATSClientsAreSimulated(t *testing.T) {
 
 	s.run(1, append(run, "--nemesis=kill")...) // the store keeps nothing on its disk
 	require.Contains(t, s.run(1, "replay", s.latest()), "The run repeated exactly")
+}
+
+func TestClientsAreCutOffFromAStoreWithoutAReadinessCheck(t *testing.T) {
+	s := newSimulator(t)
+	source, err := filepath.Abs(filepath.Dir(goStore))
+	require.NoError(t, err)
+	edit := strings.NewReplacer("ready: [{http: GET /}]\n", "", "package: .", "package: "+strconv.Quote(source))
+	description := filepath.Join(t.TempDir(), "store.yaml")
+	require.NoError(t, os.WriteFile(description, []byte(edit.Replace(s.read(".", goStore))), 0o600))
+
+	s.run(0, "run", description, "--runtime=sim", "--seed=1", "--time=20s", "--nemesis=clients")
 }
 
 func TestASoundGoStorePassesAlikeOnAnyNumberOfJobs(t *testing.T) {

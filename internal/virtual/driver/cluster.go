@@ -210,6 +210,19 @@ func (c *simulatedCluster) LoseClients(_ context.Context, lost cluster.ClientLos
 	})
 }
 
+// Answers also tests the links to and from the clients, because a node may have no readiness check.
+func (c *simulatedCluster) Answers(ctx context.Context, id history.NodeID) error {
+	if err := c.Shell.Answers(ctx, id); err != nil {
+		return err
+	}
+
+	client, host, dial := c.world.Client(), c.nodes[id].host, cluster.LinkTest{Connect: true}
+	if c.world.TestLink(client, host, dial).Heard == 0 || c.world.TestLink(host, client, dial).Heard == 0 {
+		return fmt.Errorf("%s is cut off from the clients", id)
+	}
+	return nil
+}
+
 func (c *simulatedCluster) Jump(_ context.Context, by time.Duration, ids ...history.NodeID) error {
 	return c.each("set the clock of", ids, func(n *node) { n.host.JumpClock(by) })
 }
