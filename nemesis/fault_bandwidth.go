@@ -53,11 +53,15 @@ func (Bandwidth) Needs() []cluster.Capability {
 // if the link is about as fast as it was before the fault.
 func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
 	return probeLinks(ctx, c, f.boundLinks, bandwidthTest(f.Kbps), func(r cluster.LinkResult) bool {
+		if r.Heard < 2 { // too few for a rate
+			return want == InForce && crowdsOutProbes(f.Kbps)
+		}
+
 		limited := r.Rate > 0 && r.Rate <= f.Kbps+f.Kbps/5 // Rate is 0 if all packets arrived at once
 		if want == Healed && f.healthy.explains(r) {
 			limited = false
 		}
-		return r.Heard > 1 && limited == bool(want)
+		return limited == bool(want)
 	}, want, fmt.Sprintf("%d kbit/s: %t", f.Kbps, want))
 }
 
@@ -74,7 +78,12 @@ const (
 	kbpsAlwaysReached = 4000
 	// rateNoise is the factor by which two measurements of a healthy link may differ.
 	rateNoise = 4
+	// kbpsCrowded is a rate that little more than the nodes' heartbeats can use up.
+	kbpsCrowded = 64
 )
+
+// crowdsOutProbes reports whether a limit is so low that the nodes' own traffic may leave no room for test packets.
+func crowdsOutProbes(kbps int) bool { return 0 < kbps && kbps <= kbpsCrowded }
 
 // healthyRates holds the rates of a fault's links before their bandwidth was limited. All copies of a bound fault share
 // it. It is nil if the limit is so low that no comparison is needed.

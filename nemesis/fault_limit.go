@@ -117,7 +117,10 @@ func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string,
 		if state.Limits.CPU == 0 {
 			text = fmt.Sprintf("is %s without a limit", state.Motion)
 		}
-		return text, state.Motion == cluster.Running && limited == bool(want)
+
+		// A runtime may throttle a node by freezing it. With a small share, it is then hardly ever seen running.
+		isThrottled := limited && state.Motion == cluster.Frozen
+		return text, (state.Motion == cluster.Running || isThrottled) && limited == bool(want)
 	}, fmt.Sprintf("%d%%: %t", f.Percent, want))
 }
 

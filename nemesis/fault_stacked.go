@@ -131,7 +131,8 @@ func (s stacked) Heal(ctx context.Context, c cluster.Cluster) error {
 			// Only Unshape releases held packets, which could block the links for a minute. But a link that the
 			// other faults block must not open even for a moment.
 			isShared := g.below != cluster.Traffic{}
-			mustRelease := outlastsProbes(s.own.shaping) && !blocksLinks(g.below)
+			holdsPackets := outlastsProbes(s.own.shaping) || crowdsOutProbes(s.own.shaping.Bandwidth)
+			mustRelease := holdsPackets && !blocksLinks(g.below)
 			if !isShared || mustRelease {
 				err = shaper.Unshape(ctx, g.links)
 			}
@@ -213,6 +214,8 @@ func effectsOf(t cluster.Traffic, r Route) []Probed {
 		return []Probed{Loss{r, t.Loss}}
 	case outlastsProbes(t):
 		t = cluster.Traffic{Delay: t.Delay, Jitter: t.Jitter, Distribution: t.Distribution}
+	case crowdsOutProbes(t.Bandwidth):
+		return []Probed{Bandwidth{r, t.Bandwidth}}
 	case t.Corrupt == 100:
 		return []Probed{Corrupt{r, t.Corrupt}}
 	case t.Flap > 0:

@@ -147,12 +147,12 @@ func (s *peerState) schedule(p *queuedPacket, packet []byte) bool {
 		if s.busyUntil.Before(now) {
 			s.busyUntil = now
 		}
-		free := s.busyUntil.Add(time.Duration(8*len(packet)) * time.Millisecond / time.Duration(t.Bandwidth))
-		if free.Sub(now) > maxBacklog {
+		// The packet's own transmission does not count, or a slow link would never carry a large packet.
+		if s.busyUntil.Sub(now) > maxBacklog {
 			return false
 		}
-		s.busyUntil = free
-		at = at.Add(free.Sub(now))
+		s.busyUntil = s.busyUntil.Add(time.Duration(8*len(packet)) * time.Millisecond / time.Duration(t.Bandwidth))
+		at = at.Add(s.busyUntil.Sub(now))
 	}
 	if chance(t.Reorder) {
 		at = at.Add(time.Duration(rand.Int64N(int64(maxReorderDelay + t.Delay))))

@@ -1,0 +1,32 @@
+package nemesis
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/cluster"
+	"senkei/history"
+)
+
+// frozenCluster is a cluster whose nodes are frozen whenever they are inspected.
+type frozenCluster struct {
+	cluster.Cluster
+	limits cluster.Limits
+}
+
+func (c frozenCluster) Inspect(context.Context, history.NodeID) (cluster.Condition, error) {
+	return cluster.Condition{Motion: cluster.Frozen, Limits: c.limits}, nil
+}
+
+func TestAThrottledNodeNeedNotBeSeenRunning(t *testing.T) {
+	f := CPU{Targets{Names: nodes(1)}, 1}
+	_, err := f.Probe(t.Context(), frozenCluster{limits: cluster.Limits{CPU: 1}}, InForce)
+	require.NoError(t, err)
+
+	for _, want := range []Wanted{InForce, Healed} {
+		_, err = f.Probe(t.Context(), frozenCluster{}, want)
+		require.ErrorIs(t, err, ErrProbeMismatch)
+	}
+}
