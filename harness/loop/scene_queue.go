@@ -1,7 +1,7 @@
 package loop
 
 import (
-	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -57,29 +57,30 @@ type behaviour struct {
 	hit         bool   // whether the event occurred on a node that one of those faults hit
 }
 
-// nextIndex returns the index in q.pending of the play that comes next. The first rule that applies decides, and among
-// equals the plan's order does.
+// nextIndex returns the index in q.pending of the play that comes next. Among equals, the plan's order decides.
 func (q *sceneQueue) nextIndex() int {
-	// First come the scenes that the run still needs. In a default run of a minute or more, those are the scenes that
-	// aim at a situation of Raft that the run can observe: each gets one play, and up to three while its situation has
-	// not arisen. A workload with locks also needs one play of the scene for locks. See harness/run_situations.go.
-	isNeeded := func(p *play) bool { return q.isPreferred != nil && q.isPreferred(p.scene, q.stats[p.scene].plays) }
-	if i := slices.IndexFunc(q.pending, isNeeded); i >= 0 {
-		return i
-	}
+	next, leastUsed := 0, math.Inf(1)
+	for i, p := range q.pending {
+		stats := q.stats[p.scene]
 
-	// Then come the scenes that have had no time yet, because nothing is known of them.
-	isNew := func(p *play) bool { return q.stats[p.scene].took == 0 }
-	if i := slices.IndexFunc(q.pending, isNew); i >= 0 {
-		return i
-	}
+		// First come the scenes that the run still needs. In a default run of a minute or more, those are the scenes that
+		// aim at a situation of Raft that the run can observe: each gets one play, and up to three while its situation
+		// has not arisen. A workload with locks also needs one play of the scene for locks. See harness/run_situations.go.
+		if q.isPreferred != nil && q.isPreferred(p.scene, stats.plays) {
+			return i
+		}
 
-	// After that, the scenes share the time in proportion to their expected novelty, and the one that is furthest behind
-	// comes next. Say A has had 6 s and should show 0.6 new behaviours, while B has had 4 s and should show 0.2. A comes
-	// next, because 6/0.6 is less than 4/0.2.
-	shareUsed := func(p *play) float64 { return q.stats[p.scene].took.Seconds() / q.stats[p.scene].expectedNovelty() }
-	furthestBehind := slices.MinFunc(q.pending, func(a, b *play) int { return cmp.Compare(shareUsed(a), shareUsed(b)) })
-	return slices.Index(q.pending, furthestBehind)
+		// Otherwise the scenes share the time in proportion to their expected novelty, and the one that is furthest
+		// behind comes next. So every scene is played once before any is repeated.
+		//
+		// Say A has had 6 s and should show 0.6 new behaviours, while B has had 4 s and should show 0.2. A comes next,
+		// because 6/0.6 is less than 4/0.2.
+		shareUsed := stats.took.Seconds() / stats.expectedNovelty()
+		if shareUsed < leastUsed {
+			next, leastUsed = i, shareUsed
+		}
+	}
+	return next
 }
 
 // expectedNovelty estimates how many new behaviours we would see if we played this scene once more. An
