@@ -36,10 +36,11 @@ type Route struct {
 	OnTop bool `yaml:"on-top,omitempty" json:"on-top,omitempty"`
 
 	// Bind sets the remaining fields.
-	boundLinks  []cluster.Link  // sorted
-	shaping     cluster.Traffic // shaping to apply to the links
-	description string          // description of the fault, for errors
-	healthy     *healthyRates   // filled by Inject, if shaping limits the bandwidth
+	boundLinks  []cluster.Link   // sorted
+	resolved    []history.NodeID // the targets, if Bind has replaced them by Links; for [HitBy]
+	shaping     cluster.Traffic  // shaping to apply to the links
+	description string           // description of the fault, for errors
+	healthy     *healthyRates    // filled by Inject, if shaping limits the bandwidth
 }
 
 // Part narrows a route to fewer links, such as a random half. See the field Route.Part.
@@ -100,6 +101,7 @@ func (r Route) bind(v View) (Route, error) {
 		return r, err
 	}
 	bound := r
+	bound.resolved = nil
 	if len(r.Links) > 0 {
 		for _, l := range r.Links {
 			if err := v.checkKnown([]history.NodeID{l.From, l.To}); err != nil {
@@ -129,7 +131,7 @@ func (r Route) bind(v View) (Route, error) {
 		if len(links) == 0 && len(v.Nodes) > 1 {
 			return r, fmt.Errorf("part: %s selects none of the links of %s", r.Part, bound.Targets)
 		}
-		bound = Route{OnTop: r.OnTop, boundLinks: links}
+		bound = Route{OnTop: r.OnTop, boundLinks: links, resolved: bound.Targets.Names}
 		for _, l := range bound.boundLinks {
 			bound.Links = append(bound.Links, Link(l))
 		}

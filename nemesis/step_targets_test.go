@@ -44,3 +44,9 @@ func TestEveryShapeRemembersItsTargets(t *testing.T) {
 		require.Equal(t, names, hitBy(t, f), shape)
 	}
 }
+
+func TestAPartOfARouteRemembersItsTargets(t *testing.T) {
+	for _, part := range parts {
+		require.Equal(t, []history.NodeID{"n2"}, hitBy(t, Reset{Route{Targets: leader, Part: part}}), part)
+	}
+}

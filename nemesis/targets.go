@@ -398,6 +398,9 @@ func HitBy(f Fault) []history.NodeID {
 	if p, ok := f.(Partition); ok && p.Targets.IsZero() {
 		return slices.Sorted(slices.Values(p.resolved))
 	}
+	if r, ok := f.(routed); ok && r.route().Targets.IsZero() {
+		return r.route().resolved
+	}
 	return targetsOf(f).Names
 }
 

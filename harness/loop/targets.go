@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"reflect"
 	"slices"
 
 	"senkei/history"
@@ -23,7 +24,7 @@ func targetsOf(f nemesis.Fault) (targets []history.NodeID, links [][2]history.No
 		targets = append(targets, transfer.To)
 	case len(d.Links) > 0 && len(d.Shaped) == 0:
 		targets = append(targets, smallerSides(links)...)
-	case len(named) > 0:
+	case len(named) > 0 && !listsLinks(f):
 		targets = append(targets, named...)
 	default:
 		for _, l := range links {
@@ -32,6 +33,13 @@ func targetsOf(f nemesis.Fault) (targets []history.NodeID, links [][2]history.No
 	}
 	slices.Sort(targets)
 	return slices.Compact(targets), links
+}
+
+// listsLinks reports whether f is stored with links in place of targets. Its replay knows only those links, and must
+// record the same targets.
+func listsLinks(f nemesis.Fault) bool {
+	links := reflect.Indirect(reflect.ValueOf(f)).FieldByName("Links")
+	return links.IsValid() && !links.IsZero()
 }
 
 // smallerSides returns the nodes that a partition leaves in the minority. The nodes that miss the same senders
