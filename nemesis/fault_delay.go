@@ -117,8 +117,7 @@ func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 	}
 
 	saw, err := f.probeLatency(ctx, c, test, InForce, least)
-	mayLookHealthy := f.Jitter > f.Delay || f.Distribution == cluster.Pareto || outlastsProbes(t)
-	if !mayLookHealthy || !errors.Is(err, ErrProbeMismatch) {
+	if t.Jitter == 0 || !errors.Is(err, ErrProbeMismatch) {
 		return saw, err
 	}
 

@@ -95,3 +95,11 @@ func TestSilenceConfirmsOnlyALongDelay(t *testing.T) {
 	}
 	require.False(t, isSeen(silent, delayOnFourLinks(measurableDelayMax, 0), InForce))
 }
+
+func TestJitterBelowTheDelayIsConfirmed(t *testing.T) {
+	f := delayOnFourLinks(100*time.Millisecond, 50*time.Millisecond)
+	for seed := range uint64(500) {
+		_, err := Confirm(t.Context(), delayedLinks{traffic: f.traffic(), seed: seed}, f, InForce)
+		require.NoError(t, err, "seed %d", seed)
+	}
+}
