@@ -127,6 +127,14 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 		return violated("writes were expected to succeed all the time; none did for %s from %s on",
 			formatDelay(longest), formatTime(since))
 	}
+
+	// A window that is no longer than the allowed gap would otherwise pass without any write.
+	if window.End-window.Start <= gracePeriod {
+		if _, served := seen.firstWrite(window.Start, window.Start+gracePeriod); !served {
+			return unknown("no write succeeded within %v of %s, but the step is too short to check: make it longer",
+				gracePeriod, formatTime(window.Start))
+		}
+	}
 	return met("writes succeeded from %s to %s, longest gap %s",
 		formatTime(window.Start), formatTime(window.End), formatDelay(longest))
 }

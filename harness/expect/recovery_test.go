@@ -48,3 +48,12 @@ func TestRecoveryIsUnknownIfItCouldNotBeTested(t *testing.T) {
 		assert.Equal(t, checker.Unknown, v.Status, "%s: %s", c.name, v.Parts[0].Reason)
 	}
 }
+
+func TestAShortStepWithoutAWriteDoesNotShowAvailability(t *testing.T) {
+	step := nemesis.Step{At: 4 * time.Second, For: time.Second, Expect: nemesis.Expectations{{Of: nemesis.ExpectAvailable, Is: "true"}}}
+	for outcome, want := range map[history.Outcome]checker.Status{history.OK: checker.Valid, history.Failed: checker.Unknown} {
+		run := newScene(growing, write(5.5, 5.6, outcome), write(9, 9.1, history.OK))
+		v := scan(Property{Expected: Of(nemesis.Schedule{step}), Observations: run.observations}, run.history)
+		assert.Equal(t, want, v.Status, v.Parts[0].Reason)
+	}
+}
