@@ -38,7 +38,7 @@ var mishaps = map[string]mishap{
 	"the probe sees no fault":      {action: "inject", err: nemesis.ErrProbeMismatch, takes: 12 * time.Second, hasEffect: true},
 	"the probe times out once":     {action: "inject", err: context.DeadlineExceeded, takes: 7 * time.Second, hasEffect: true},
 	"the probe always times out":   {action: "inject", err: context.DeadlineExceeded, takes: 6 * time.Second, hasEffect: true, always: true},
-	"the fault vanishes":           {action: "look at", err: nemesis.ErrProbeMismatch, takes: 3 * time.Second, hasEffect: true},
+	"the fault vanishes":           {action: "look at", err: nemesis.ErrProbeMismatch, takes: 500 * time.Millisecond, hasEffect: true, always: true},
 	"the healing fails once":       {action: "heal", err: errRefused, takes: 7 * time.Second},
 	"the healing always fails":     {action: "heal", err: errRefused, takes: 20 * time.Second, always: true},
 	"the healing is not confirmed": {action: "heal", err: nemesis.ErrProbeMismatch, takes: 20 * time.Second, hasEffect: true, always: true},
@@ -182,7 +182,7 @@ func TestNoFailingStageOfAFaultMakesACorrectStoreInvalid(t *testing.T) {
 
 				r := u.check(t, f, Test{})
 				require.NotEqual(t, checker.Invalid, r.Checks.Status, r.Reason)
-				if m.always {
+				if neverProbed := f.Damage().Momentary && m.action == "look at"; m.always && !neverProbed {
 					require.Equal(t, checker.Unknown, r.Checks.Status)
 				}
 			})

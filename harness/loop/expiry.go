@@ -119,8 +119,12 @@ func (lc *lifecycle) announceExpiry(s *step, now time.Duration) {
 }
 
 // mustPostponeHealing reports whether a fault that is due for healing has to wait for another: one that is changing the
-// same links, one that has taken over the nodes to restart, or one that must follow it without a gap.
+// same links, one that has taken over the nodes to restart, or one that must follow it without a gap. It also waits
+// while the probes find out whether it has vanished.
 func (lc *lifecycle) mustPostponeHealing(s *step, now time.Duration) bool {
+	if s.attempt.probes.mismatches > 0 {
+		return true
+	}
 	return lc.areLinksChanging(s.attempt.fault) || lc.awaitsInterrupter(s) || lc.awaitsSuccessor(s, now)
 }
 

@@ -29,7 +29,7 @@ import (
 //	                                                  abandoned
 //
 // Each pass from injecting onwards is one [attempt]. Between injecting and finished, the fault may be affecting the
-// cluster, whether or not it was confirmed. So its targets stay occupied, and it is always healed. An
+// cluster, whether or not it was confirmed. So its targets stay occupied, and it needs healing. An
 // injection that timed out goes from healing straight back to waiting, for one retry. probes.go has the probes.
 //
 // Only the time in force counts as a test of the store. So a run is unknown if it tried a kind of fault that never came

@@ -43,6 +43,7 @@ type probeState struct {
 	began       time.Duration // when the latest probe began
 	lastSeen    time.Duration // when the fault was last confirmed
 	isRunning   bool
+	mismatches  int // how many probes in a row have found the fault gone
 	linkChanges int // how often another fault on the same links began to be injected or healed
 }
 
@@ -103,6 +104,31 @@ func healAndConfirm(f nemesis.Fault) action {
 	}
 }
 
+// probesMax is how many periodic probes in a row must fail before that counts.
+const probesMax = 10
+
+// lookAt returns the action that checks whether f is still in force. Unlike [nemesis.Confirm], it returns at the first
+// mismatch, so that the fault is not healed while it is in doubt.
+func lookAt(f nemesis.Fault) action {
+	return func(ctx context.Context, c cluster.Cluster) (saw string, err error) {
+		probed, ok := f.(nemesis.Probed)
+		if !ok {
+			return "", nil
+		}
+
+		for range probesMax {
+			saw, err = probed.Probe(ctx, c, nemesis.InForce)
+			if err == nil {
+				return saw, nil
+			}
+			if errors.Is(err, nemesis.ErrProbeMismatch) || ctx.Err() != nil {
+				break
+			}
+		}
+		return saw, fmt.Errorf("%s was not seen in force: %w", f, err)
+	}
+}
+
 // A probe can fail without showing whether its fault is still in force. If that goes on for
 // inconclusiveTimeout after the last confirmation, the fault counts as vanished (see Injector.Vanished).
 const inconclusiveTimeout = time.Minute
@@ -130,7 +156,7 @@ func (lc *lifecycle) probeIfDue(s *step, now time.Duration) time.Duration {
 	if a.probes.isRunning || a.fault.Damage().Momentary {
 		return never
 	}
-	if due := a.probes.began + lc.probeInterval; due > now {
+	if due := a.probes.began + lc.probeInterval; due > now && a.probes.mismatches == 0 {
 		return due
 	}
 	if lc.areLinksChanging(a.fault) {
@@ -138,17 +164,22 @@ func (lc *lifecycle) probeIfDue(s *step, now time.Duration) time.Duration {
 	}
 
 	a.probes.isRunning, a.probes.began = true, now
-	fault, linkChanges := lc.stacked(s), a.probes.linkChanges
-	look := func(ctx context.Context, c cluster.Cluster) (string, error) {
-		return nemesis.Confirm(ctx, c, fault, nemesis.InForce)
-	}
-	lc.act("look at", s, look, func(saw string, failure error) error {
+	linkChanges := a.probes.linkChanges
+	lc.act("look at", s, lookAt(lc.stacked(s)), func(saw string, failure error) error {
 		a.probes.isRunning = false
 
 		// The result means nothing if the healing began, or the links changed, while the probe was running.
 		if a.healBegan != never || a.probes.linkChanges != linkChanges {
+			a.probes.mismatches = 0
 			return nil
 		}
+
+		// A probe can miss a fault by chance, so it is repeated at once. The healing waits for the answer.
+		if errors.Is(failure, nemesis.ErrProbeMismatch) && a.probes.mismatches+1 < probesMax {
+			a.probes.mismatches++
+			return nil
+		}
+		a.probes.mismatches = 0
 		return lc.finishProbe(s, saw, failure)
 	})
 	return never

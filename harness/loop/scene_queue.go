@@ -71,7 +71,7 @@ func (q *sceneQueue) nextIndex() int {
 		}
 
 		// Otherwise the scenes share the time in proportion to their expected novelty, and the one that is furthest
-		// behind comes next. So every scene is played once before any is repeated.
+		// behind comes next. That is a scene that has not been played yet, if there is one.
 		//
 		// Say A has had 6 s and should show 0.6 new behaviours, while B has had 4 s and should show 0.2. A comes next,
 		// because 6/0.6 is less than 4/0.2.

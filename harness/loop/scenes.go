@@ -41,7 +41,7 @@ type scenePlayer struct {
 // advance starts the next play if one is due. It returns the time at which it should be called again.
 func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 	if p := sp.current; p != nil && !p.isOver {
-		// The store must acknowledge changes again, and then gets as long a rest as its recovery took (see
+		// The store must acknowledge changes again, and then gets a rest that grows with its recovery (see
 		// service.hasRested). If it does not recover, no further scene begins; see Injector.Stalled.
 		hasEnded := sp.finishSteps(p, now)
 		if !hasEnded || !sp.service.hasRested(now) {

@@ -59,8 +59,9 @@ func (inj *Injector) Unobserved() (texts []string) {
 	described := map[*step]bool{}
 	for _, a := range inj.faults.attempts {
 		end := min(a.healed, inj.cluster.Now())
+		mayHaveLasted := !a.fault.Damage().Momentary && a.injected-a.begun > slownessMax
 		switch {
-		case a.injectErr != nil && a.wasSlowToInject():
+		case a.injectErr != nil && mayHaveLasted:
 			texts = append(texts, fmt.Sprintf("Step %d was not confirmed, but may have been in force from %v to %v.",
 				a.step.writtenNumber(), a.begun.Round(time.Millisecond), end.Round(time.Millisecond)))
 		case a.unobserved.err != nil && !described[a.step]:
