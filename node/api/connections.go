@@ -26,6 +26,7 @@ const (
 )
 
 // connectionsMax returns the limit on client connections for a process that may open the given number of files.
+// If reserving limits.ReservedFiles would leave the clients next to none, they get an eighth of the files.
 func connectionsMax(files uint64) int {
 	usable := int(min(files, limits.ClientConnectionsMax+limits.ReservedFiles))
 	return max(usable-limits.ReservedFiles, usable/8, 2)
