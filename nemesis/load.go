@@ -27,3 +27,7 @@ const (
 )
 
 var loads = []Load{ReadsOnly, LateReads, StrandedWrites, Burst, Flood, IdleSessions}
+
+// HoldsBackWrites reports whether the load may keep all writes from the nodes that could accept them. A lack of
+// acknowledged writes then says nothing about the store.
+func (l Load) HoldsBackWrites() bool { return l != "" && l != Burst && l != Flood }

@@ -60,8 +60,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	stalled := sumStalls(a.Observations, s.ended.markUnobserved)
 	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s)}
 	e.Outages = s.outages(slices.Concat(a.Applied, a.Unconfirmed))
-	e.Recoveries = s.recoveries(e.Outages)
-	e.Caveats = s.neverRecovered()
+	e.Recoveries = s.recoveries(e.Outages, a.Applied)
 	if a.leaderSpared() {
 		e.Caveats = append(e.Caveats,
 			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
@@ -137,16 +136,16 @@ func sumStalls(seen []Observation, visit func(from, to time.Duration)) (sum time
 // serviceStats records when a run's operations began and when its writes were acknowledged. The availability
 // figures are computed from it.
 type serviceStats struct {
-	periods               []Period
-	counts                []checker.Service // by period
-	begun, ended          timeHistogram     // starts of writes, and their acknowledgements
-	opened, closed        timeHistogram     // starts and ends of all operations
-	unserved, refused     timeHistogram     // see noteUnserved
-	faultEvents           []faultEvent
-	faultsEnd             time.Duration // the end of the last period or of the last fault, whichever is later
-	writes                int           // successful or not
-	lastAsked, lastServed time.Duration // start times of the last write and of the last acknowledged write
-	unbackedWrite         history.Op    // a write acknowledged in a period without a majority
+	periods           []Period
+	counts            []checker.Service // by period
+	begun, ended      timeHistogram     // starts of writes, and their acknowledgements
+	opened, closed    timeHistogram     // starts and ends of all operations
+	unserved, refused timeHistogram     // see noteUnserved
+	faultEvents       []faultEvent
+	faultsEnd         time.Duration // the end of the last period or of the last fault, whichever is later
+	writes            int           // successful or not
+	lastAsked         time.Duration // start time of the last write
+	unbackedWrite     history.Op    // a write acknowledged in a period without a majority
 }
 
 // faultEvent is the injection or the healing of a fault. We measure how long the store takes to recover from
@@ -213,6 +212,13 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 	if firstSilent <= firstAnswered && firstAnswered < end {
 		s.ended.markUnobserved(0, min(firstAnswered, a.programStartDeadline()))
 	}
+
+	// Nor is the time in which Senkei held back the writes.
+	for _, step := range a.Applied {
+		if step.Load.HoldsBackWrites() {
+			s.ended.markUnobserved(step.Start(), step.At+step.For)
+		}
+	}
 	return s
 }
 
@@ -243,7 +249,6 @@ func (s *serviceStats) add(op *history.Op) {
 	changed := op.Changed()
 	s.lastAsked = max(s.lastAsked, op.Start)
 	if changed {
-		s.lastServed = max(s.lastServed, op.Start)
 		s.ended.add(op.End)
 		s.noteRecovery(op)
 	}
@@ -324,7 +329,7 @@ const recoveriesMax = 2000
 
 // recoveries measures how long writes stalled each time that a fault was injected or healed. Either change can
 // disturb a cluster, for example by causing an election.
-func (s *serviceStats) recoveries(outages []checker.Outage) (all []checker.Recovery) {
+func (s *serviceStats) recoveries(outages []checker.Outage, applied nemesis.Schedule) (all []checker.Recovery) {
 	end := s.clientsEnd()
 	endsInOutage := len(outages) > 0 && outages[len(outages)-1].Unfinished
 
@@ -347,6 +352,11 @@ func (s *serviceStats) recoveries(outages []checker.Outage) (all []checker.Recov
 			r.Unfinished, until = true, end
 		}
 
+		// Under such a load, the figure would measure Senkei.
+		if slices.ContainsFunc(applied, func(step nemesis.Step) bool { return holdsBackWrites(step, r.At, until) }) {
+			continue
+		}
+
 		// The obvious figure to report is the time from the event to the recovery. But that can overstate
 		// the stall, because older writes that were in flight may have been acknowledged in between. So
 		// report the longest stretch of that time in which no write at all was acknowledged.
@@ -359,36 +369,6 @@ func (s *serviceStats) recoveries(outages []checker.Outage) (all []checker.Recov
 	}
 	slices.Reverse(all)
 	return all
-}
-
-// recoveryChanceMin is how long a store must have been able to serve before it is said never to have recovered. It
-// allows for a restart and an election.
-const recoveryChanceMin = 3 * time.Second
-
-// timeToServe returns how long the cluster was not [Lost] between from and the clients' last write.
-func (s *serviceStats) timeToServe(from time.Duration) (sum time.Duration) {
-	for _, p := range s.periods {
-		if p.Health != Lost {
-			sum += max(0, min(p.To, s.lastAsked)-max(p.From, from))
-		}
-	}
-	return sum
-}
-
-// neverRecovered describes the faults after which clients kept writing but no write ever succeeded. It
-// returns one sentence per kind of fault.
-func (s *serviceStats) neverRecovered() (sentences []string) {
-	reported := map[string]bool{}
-	for _, m := range s.faultEvents {
-		allFailed := s.lastServed < m.effectiveAt && s.timeToServe(m.effectiveAt) >= recoveryChanceMin
-		if m.Healed || reported[m.Kind] || !allFailed {
-			continue
-		}
-		reported[m.Kind] = true
-		sentences = append(sentences, fmt.Sprintf("First successful write after the %s fault at %s: never.",
-			m.Kind, formatTime(m.At)))
-	}
-	return sentences
 }
 
 // describedTimeMin is the shortest time whose writes are worth a sentence.

@@ -96,7 +96,10 @@ func earliest(ops []history.Op) history.Op {
 // describeDoubtOnOutage says why the store may not be to blame if no write succeeded in the interval: an answer was not
 // understood, or a client program was silent. It returns "" if there is no such doubt.
 func (r runData) describeDoubtOnOutage(from, to time.Duration) string {
-	return cmp.Or(r.describeUnparsedWrite(from, to), r.describeSilentWrite(from, to))
+	return cmp.Or(
+		r.describeUnparsedWrite(from, to), r.describeSilentWrite(from, to),
+		r.describeHeldWrites(from, to), r.describeStall(from, to),
+	)
 }
 
 // describeSilentWrite looks for a write in the interval whose client program was silent, which may be why no write

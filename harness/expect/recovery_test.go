@@ -20,8 +20,8 @@ func TestMissingRecoveryIsReported(t *testing.T) {
 		ops := []history.Op{write(1, 1.1, history.OK), write(5, 5.1, afterKill)}
 		return strings.Join(scan(p, history.History{Ops: ops}).Because(), "\n")
 	}
-	require.Regexp(t, `after the kill fault at .*: never\.`, summary(history.Failed))
-	require.NotContains(t, summary(history.OK), "never")
+	require.Regexp(t, `no write succeeded .* until the clients stopped`, summary(history.Failed))
+	require.NotContains(t, summary(history.OK), "until the clients stopped")
 }
 
 func TestRecoveryIsUnknownIfItCouldNotBeTested(t *testing.T) {
