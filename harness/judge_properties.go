@@ -264,10 +264,14 @@ func expectations(kinds nemesis.Table) RunProperty {
 		}
 
 		periods := expect.PeriodsOfRoles(applied, r.Test.roles(), time.Duration(r.Test.Time))
-		return asProperty(r.haltCheck(applied).Guard(expect.Property{
+		property := expect.Property{
 			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
-		}))
+		}
+		if r.Test.MajorityServes {
+			property.PromisedRecovery = r.Test.RecoveryTime()
+		}
+		return asProperty(r.haltCheck(applied).Guard(property))
 	}
 }
 

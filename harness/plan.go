@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 // Plan generates a random fault schedule from t.Seed. If t.Profile is set, it names the nemesis.Mix from
@@ -44,12 +45,14 @@ func Plan(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Schedule, e
 func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Profile, error) {
 	p := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: all, Duration: time.Duration(t.Time), Offers: offers, Skip: t.Skip,
-		Hold:     min(time.Duration(t.Hold), time.Duration(t.Time)),
-		Interval: min(time.Duration(t.Interval), time.Duration(t.Time)),
-		Recover:  t.RecoveryTime(),
-		// With fewer clients, all those that write may be bound to the nodes that are away.
-		MajorityServes: t.MajorityServes && t.Clients >= 2*len(t.Nodes),
+		Hold:           min(time.Duration(t.Hold), time.Duration(t.Time)),
+		Interval:       min(time.Duration(t.Interval), time.Duration(t.Time)),
+		Recover:        t.RecoveryTime(),
+		MajorityServes: t.MajorityServes && t.hasWriterOnEachNode(),
 		CrashStop:      t.Crash == CrashStop,
+	}
+	if t.Profile == nemesis.DefaultMix && !t.canTestMajority() {
+		p.Skip = append(slices.Clip(p.Skip), nemesis.AvailabilityScene)
 	}
 	if t.Profile != "" || len(t.Nemesis) == 0 {
 		return p, nil
@@ -67,6 +70,20 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 	// Aim the first fault of each kind at the leader, so that even a short run tests a failover.
 	p.LeaderFirst = true
 	return p, nil
+}
+
+// hasWriterOnEachNode reports whether there are enough clients that writes reach the store whichever nodes are away.
+func (t Test) hasWriterOnEachNode() bool { return t.Clients >= 2*len(t.Nodes) }
+
+// canTestMajority reports whether the store is to blame if it accepts no write in [nemesis.AvailabilityScene].
+func (t Test) canTestMajority() bool {
+	// A lock may stay with a client of a dead node, so that the store rightly refuses all others.
+	if w, err := workloads.Named(t.Workload); err == nil && takesLocks(w) {
+		return false
+	}
+
+	restartsWithData := t.Crash != KeepsNothing
+	return restartsWithData && t.hasWriterOnEachNode() && !t.HasOnlyProgram()
 }
 
 // drawSchedule draws from the mix with the given name or, if that is empty, from all of p.Kinds.

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/expect"
 	"senkei/harness/loop"
 	"senkei/internal/harness/traits"
+	"senkei/nemesis"
 )
 
 // This file ends a run: it stops the tasks, collects the logs, releases the cluster and saves the outcome.
@@ -57,8 +59,8 @@ func (r *run) freeze(ctx context.Context) error {
 }
 
 // finish collects the logs, releases the cluster and completes r.outcome.
-func (r *run) finish(sys cluster.System) {
-	c, dir := r.cluster, r.dir
+func (r *run) finish(p Parts) {
+	c, dir, sys := r.cluster, r.dir, p.System
 	r.outcome.GivenFiles = givenFiles(sys)
 	if versioned, err := cluster.SystemAs[traits.VersionWarner](sys); err == nil {
 		r.note(warningNote, versioned.VersionWarnings()...)
@@ -114,8 +116,22 @@ func (r *run) finish(sys cluster.System) {
 		r.note(problemNote, "a crash that was not confirmed may have let the store take back unacknowledged writes")
 	}
 	r.note(warningNote, r.injector.Unobserved()...)
+	r.recordMajority(p.Schedule)
 	r.noteExitAdvice()
 	r.recordTested()
+}
+
+// recordMajority records what is left to judge of the scenes that waited for a bare majority.
+func (r *run) recordMajority(planned nemesis.Schedule) {
+	// Such a fault ends when the majority serves, or when the run is stopped. Only one that has lasted longer than the
+	// store may take can show a broken promise.
+	r.outcome.Expect = slices.DeleteFunc(slices.Clone(r.outcome.Expect), func(e expect.Expectation) bool {
+		return planned[e.Step-1].Scene != "" && !r.injector.Outlasted(e.Step, e.Within())
+	})
+
+	if warning := r.injector.UnservedMajority(); warning != "" && r.test.canTestMajority() {
+		r.note(warningNote, warning)
+	}
 }
 
 // noteExitAdvice passes on the runtime's advice if a node has exited. A node may miss a file only after its start, as

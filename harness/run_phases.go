@@ -69,10 +69,6 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 		return nil
 	}
 
-	// A run may end before its last scenes. The expectations of steps that never began are not checked.
-	r.outcome.Expect = slices.DeleteFunc(slices.Clone(r.outcome.Expect), func(e expect.Expectation) bool {
-		return p.Schedule[e.Step-1].Scene != "" && !slices.Contains(r.injector.Fired(), e.Step)
-	})
 	if err := r.injector.EndCrashes(); err != nil {
 		return err
 	}
@@ -121,7 +117,8 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 // runMainPhase injects the schedule's faults while the clients run. If the store stops serving for the whole of its
 // time to recover, it ends early, and returns the time since which no fault has been in force.
 //
-// Test.Time becomes the time at which the phase was meant to end, or did end if that is earlier.
+// Test.Time becomes the time at which the phase was meant to end, or did end if that is earlier or the test of a
+// promise took longer.
 func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince time.Duration, _ error) {
 	if r.test.followsStore() {
 		late := r.cluster.Now().Truncate(time.Second)
@@ -153,6 +150,18 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	if err := r.drive(ctx, phaseDriving, time.Duration(r.outcome.Time), nothingToLearn); err != nil {
 		return 0, err
 	}
+
+	// A bare majority gets its whole time to recover, even if the run's time is up.
+	isDecided := func() bool { return !r.injector.TestsPromise() || nothingToLearn() }
+	if !isDecided() {
+		limit := r.cluster.Now() + nemesis.AvailabilityRunTime(r.test.RecoveryTime())
+		err := r.drive(ctx, phaseDriving, limit, isDecided)
+		r.outcome.Time = Duration(r.cluster.Now())
+		if err != nil || calmSince > 0 {
+			return calmSince, err
+		}
+	}
+
 	if lostANode() && r.progress.failFast && r.progress.runtimeLogsShowCrash() {
 		return 0, errViolated
 	}

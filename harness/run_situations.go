@@ -19,9 +19,6 @@ import (
 // situationsTime is the length of a run that should see every situation.
 const situationsTime = time.Minute
 
-// lockScene is the one default scene in which clients keep their locks. Other workloads gain little from it.
-const lockScene = "kill-leader-hold-locks"
-
 // trackSituations connects a new tracker to the run's polls and faults. The caller must pass it the operations.
 func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 	tracker := situation.NewTracker(situation.Setup{
@@ -34,11 +31,8 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 		r.injector.Answered(all, now)
 	}
 	r.injector.OnFaults(tracker.SetFaults)
-	if r.test.expectsSituations() {
-		takesLocks := slices.Contains(w.Functions, history.Acquire)
-		r.injector.PreferScenes(func(scene string, plays int) bool {
-			return tracker.NeedsPlay(scene, plays) || takesLocks && plays == 0 && nemesis.SceneName(scene) == lockScene
-		})
+	if r.test.Profile == nemesis.DefaultMix && r.test.followsStore() && !r.test.HasOnlyProgram() {
+		r.injector.PreferScenes(func(scene string, plays int) bool { return r.needsPlay(w, scene, plays) })
 	}
 	return tracker
 }

@@ -34,7 +34,8 @@ const (
 	// Compacted occurs whenever the leader is seen to have discarded entries that an absent node lacks.
 	Compacted Event = "compacted"
 	// Takeover occurs when the store goes on without the targets of a step: none of them is the latest leader, and
-	// another node has acknowledged an update since the fault came into force. It is valid only in Step.EndsAfter.
+	// another node has acknowledged an update since the fault came into force. If the store reports no leader, the
+	// update is enough. The event is valid only in Step.EndsAfter.
 	Takeover Event = "takeover"
 )
 

@@ -25,8 +25,10 @@ type Draws struct {
 	cycles  map[string][]int // the numbers left in each of Turn's decks, by name
 	power   *bool            // see cutsPower; nil until it is drawn
 
-	// takeoverLimit is how long a scene waits for a [Takeover]. It is 0 if there can be none, or none can be seen.
+	// takeoverLimit is how long a scene waits for a [Takeover]. It is 0 if there can be none.
 	takeoverLimit time.Duration
+	// seesFollowers is set if the polls show whom each node follows, and a majority is left while the leader is away.
+	seesFollowers bool
 	// promisedFailover is the time within which a majority must serve on its own, or 0 if the store does not promise that.
 	promisedFailover time.Duration
 

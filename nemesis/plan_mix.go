@@ -32,9 +32,12 @@ type Mix struct {
 // DefaultMix is the name of the mix that a run on real nodes gets if the user chooses no faults.
 const DefaultMix = "default"
 
+// defaultScenes lists the scenes of the [DefaultMix] in the order of their first plays. A store with slow elections has
+// time only for the first line, so that has the basics: a lost leader, a kill of all nodes, a bare majority, and a
+// partition with writes on both sides.
 var defaultScenes = []string{
-	"pause-leader-reads", "kill-all-twice", "isolate-leader-kill-next", "delay-all-kill-leader",
-	"kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
+	"pause-leader-reads", "kill-all-twice", AvailabilityScene, "isolate-leader-kill-next",
+	"delay-all-kill-leader", "kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
 	"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
 }
 

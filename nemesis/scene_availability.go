@@ -1,16 +1,17 @@
 package nemesis
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // AvailabilityScene is the name of the scene that tests the promise of [Profile.MajorityServes].
 const AvailabilityScene = "restart-follower-lose-leader"
 
 // AvailabilityRunTime returns the time limit of a run that plays [AvailabilityScene], for a store that has the given time
-// to recover. The store may need that time thrice: for two restarts and a failover. Most runs end much sooner.
+// to recover. That is enough for a slow restart and both waits for the majority. Most runs end much sooner.
 func AvailabilityRunTime(recovery time.Duration) time.Duration { return OutageRunTime(3 * recovery) }
 
-// availabilityScene leaves a majority that includes a follower which has yet to catch up. A store that cannot serve with
-// it is often cured by the leader's return, so only an expectation during the outage shows the bug.
 var availabilityScene = scene{
 	name:     AvailabilityScene,
 	summary:  "the leader dies as a follower restarts, and stays down until the others accept writes",
@@ -18,15 +19,50 @@ var availabilityScene = scene{
 	restarts: true,
 	once:     true,
 	nodesMin: 3,
-	steps: func(d *Draws, startDelay Event, firstStep int) Schedule {
-		absence := Step{After: Events{startDelay, Write}, For: max(d.hold, 3*time.Second), Fault: Kill{follower}}
-		outage := Step{
-			After: Events{OfStep(firstStep, Over)}, Fault: Kill{leader},
-			For: d.promisedFailover + d.drawFailoverHold(), EndsAfter: Events{Takeover, "1s"},
+	steps:    leaveBareMajority,
+}
+
+// leaveBareMajority twice leaves the smallest majority, with a follower in it that has yet to catch up. Suppose that n1
+// leads five nodes:
+//
+//  1. n2 and n3 are down, and miss some entries.
+//  2. As they return, n1 and another node die, say n4. The others must elect a leader, say n5, and accept a write.
+//  3. As n1 and n4 return, n2 and n3 die. n5 must bring both up to date to accept a write.
+//
+// The leader stays in step 3, because an election would free a follower that is stuck with that one leader.
+func leaveBareMajority(d *Draws, startDelay Event, firstStep int) Schedule {
+	followers, withLeader, otherFollowers := Follower, Leader, Follower
+
+	// If some nodes can lead but do not vote, or the reverse, only a single node is sure to be a minority.
+	if slices.Equal(d.candidates, d.voters) {
+		followers = countedSpec(maxMinority(d.Nodes), countedFollowers)
+		withLeader = LeaderInMinority
+		if d.Nodes%2 == 1 {
+			otherFollowers = half
 		}
-		if d.promisedFailover > 0 {
-			outage.Expect = Expectations{{ExpectRecovery, d.promisedFailover.String()}}
-		}
-		return Schedule{absence, outage}
-	},
+	}
+
+	absence := max(d.hold, 3*time.Second)
+	if d.isBrisk {
+		absence = max(d.hold, time.Second)
+	}
+	return Schedule{
+		{After: Events{startDelay, d.rejoined(), Write}, For: absence, Fault: Kill{Targets{Spec: followers}}},
+		d.killUntilOthersServe(withLeader, OfStep(firstStep, Over)),
+		d.killUntilOthersServe(otherFollowers.but(firstStep+1), OfStep(firstStep+1, Over)),
+	}
+}
+
+// killUntilOthersServe returns a step that keeps a minority down until the majority has accepted a write. A store that
+// cannot do so is often cured by the minority's return, so only an expectation during the outage shows the bug.
+func (d *Draws) killUntilOthersServe(minority Spec, after Event) Step {
+	s := Step{
+		After: Events{after}, Fault: Kill{Targets{Spec: minority}},
+		For: max(d.takeoverLimit, d.drawFailoverHold()), EndsAfter: Events{Takeover, "300ms"},
+	}
+	if d.promisedFailover > 0 {
+		s.For = d.promisedFailover + d.drawFailoverHold()
+		s.Expect = Expectations{{ExpectRecovery, d.promisedFailover.String()}}
+	}
+	return s
 }

@@ -25,21 +25,25 @@ func cutOneWay(t Targets, d Direction) Fault {
 	return Partition{Shape: OneWay, Direction: d, Targets: t}
 }
 
-// untilTakeover makes the step's fault last until the [Takeover] and the further events. If no takeover can be seen, the
+// untilTakeover makes the step's fault last until the [Takeover] and the further events. If there can be no takeover, the
 // fault lasts as long as one usually takes.
 func (d *Draws) untilTakeover(s Step, further ...Event) Step {
-	s.For = d.drawFailoverHold()
-	if d.takeoverLimit > 0 {
-		s.For = max(s.For, d.takeoverLimit)
+	usual := d.drawFailoverHold()
+	s.For = max(usual, d.takeoverLimit)
+	switch {
+	case d.seesFollowers:
 		s.EndsAfter = append(Events{Takeover}, further...)
+	case s.For > usual:
+		// A write on the other nodes may be the only sign of the takeover. It comes at once if the store has no leader,
+		// or if its clients find their own way to the old one, and the fault must not end before it has had any effect.
+		s.EndsAfter = append(Events{Event(usual.String()), Takeover}, further...)
 	}
 	return s
 }
 
 // takeoverLimit returns the value for Draws.takeoverLimit. It is at most a quarter of the run.
 func (p Profile) takeoverLimit() time.Duration {
-	// After a crash for good, the survivors may be too few to elect a leader while one of them is away.
-	if !p.knowsLeader() || len(p.view().voters()) < 3 || p.CrashStop {
+	if len(p.view().voters()) < 3 {
 		return 0
 	}
 
@@ -47,12 +51,17 @@ func (p Profile) takeoverLimit() time.Duration {
 	if p.Duration > 0 {
 		limit = min(limit, p.Duration/4)
 	}
+
+	// A store that needs its primary must not seem to hang, which would make the run unknown.
+	if p.Recover > 0 && !p.MajorityServes {
+		limit = min(limit, 2*p.Recover/3)
+	}
 	return limit.Truncate(planRounding)
 }
 
 // rejoined returns the event after which all nodes follow the leader. That is only a guess if they do not tell.
 func (d *Draws) rejoined() Event {
-	if d.takeoverLimit == 0 {
+	if !d.seesFollowers {
 		return d.drawDelay(0, 300)
 	}
 	return Rejoined
@@ -166,7 +175,7 @@ func electOverSlowLinks(d *Draws, startDelay Event, firstStep int) Schedule {
 // catchUpFromSnapshot keeps a follower down until the leader has discarded the entries that it lacks (§7).
 func catchUpFromSnapshot(d *Draws, startDelay Event, firstStep int) Schedule {
 	absence := Step{For: d.drawFailoverHold(), Fault: Kill{follower}}
-	if d.takeoverLimit > 0 {
+	if d.seesFollowers {
 		absence.EndsAfter = Events{Compacted}
 	}
 	return d.interruptCatchUp(absence, startDelay, firstStep)

@@ -30,7 +30,7 @@ type scene struct {
 	needsStatus bool
 	// restarts is set if the scene makes sense only if killed nodes return. Any other scene kills at most the leader, once.
 	restarts bool
-	// once is set if a schedule ends with the scene, because the end of the run must not cut it short.
+	// once is set if a run that has only this scene ends after one play.
 	once bool
 	// furtherSteps is the number of steps that the scene may have beyond sceneStepsMax.
 	furtherSteps int
@@ -136,7 +136,7 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 			next = d.Turn("scene", len(possible))
 		}
 		s = possible[next].appendTo(s, d, at)
-		if possible[next].once {
+		if possible[next].once && len(possible) == 1 {
 			break
 		}
 		at += (mean/2 + time.Duration(rng.Int64N(int64(mean)))).Truncate(planRounding)
@@ -175,6 +175,7 @@ func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 	d := &Draws{
 		Rand: rng, Nodes: len(voters), voters: voters, candidates: p.view().leaderNodes(), hold: p.Hold,
 		absence: p.Absence, cycles: map[string][]int{}, canHave: p.has, takeoverLimit: p.takeoverLimit(),
+		seesFollowers: p.knowsLeader() && len(voters) >= 3 && !p.CrashStop,
 	}
 	if p.MajorityServes {
 		d.promisedFailover = p.Recover

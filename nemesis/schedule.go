@@ -90,6 +90,9 @@ func (s Step) NeedsLeader(roles cluster.Roles) bool {
 		return false
 	}
 	_, err := s.Fault.Bind(View{Nodes: roles.Nodes(), Roles: roles, Rand: rand.New(rand.NewPCG(0, 0))})
+
+	// A takeover also shows in the writes that the other nodes acknowledge.
+	s.EndsAfter = slices.DeleteFunc(slices.Clone(s.EndsAfter), func(e Event) bool { return e == Takeover })
 	return errors.Is(err, ErrNoLeader) || s.NeedsStatus()
 }
 

@@ -41,7 +41,7 @@ func run(ctx context.Context, seed uint64, length time.Duration) (result harness
 		Name: "node-register", System: "node", Runtime: "docker", Workload: "register", Profile: nemesis.DefaultMix,
 		Nodes: []history.NodeID{"n1", "n2", "n3", "n4", "n5"}, NodeArgs: []string{"--snapshot-margin=100"},
 		Clients: 10, Direct: true, Keys: 2, OpsPerKey: 400, OpTimeout: harness.Duration(time.Second),
-		Seed: seed, Started: time.Now().UTC(), Time: harness.Duration(length),
+		Seed: seed, Started: time.Now().UTC(), Time: harness.Duration(length), MajorityServes: true,
 	}
 	parts := harness.Parts{
 		Runtime:  docker.New(docker.Options{Run: fmt.Sprint("maintest-", os.Getpid()), AgentBinary: "bin/senkei-agent"}),

@@ -69,6 +69,8 @@ type Property struct {
 	// Deviations holds the periods in which the faults were not as scheduled. An expectation that fails because of one
 	// is Unknown.
 	Deviations []nemesis.Deviation
+	// PromisedRecovery is the time within which the store promises that a majority serves, or 0 if it does not.
+	PromisedRecovery time.Duration
 }
 
 // Name returns "expectations", the name under which the verdict is reported.
@@ -85,9 +87,10 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	faults = slices.DeleteFunc(slices.Clone(faults), isPartial)
 
 	terms := termsFor(p.Roles.For(nil))
+	seen := runData{p.Observations, keys, faults, p.Periods, p.Applied, terms, p.Lasting, p.Deviations, p.PromisedRecovery}
 	var parts []checker.Verdict
 	for _, e := range p.Expected {
-		parts = append(parts, e.check(runData{p.Observations, keys, faults, p.Periods, p.Applied, terms, p.Lasting, p.Deviations})...)
+		parts = append(parts, e.check(seen)...)
 	}
 	return checker.Merge(Name, parts...)
 }
@@ -169,14 +172,15 @@ func verdict(s checker.Status, format string, args ...any) checker.Verdict {
 // runData holds the records of a run that expectations are checked against: its status polls, operations and
 // faults.
 type runData struct {
-	observations []Observation
-	keys         iter.Seq2[string, []history.Op]
-	faults       []history.Span
-	periods      []Period
-	applied      nemesis.Schedule
-	terms        healthTerms
-	lasting      []string // see Property.Lasting
-	deviations   []nemesis.Deviation
+	observations     []Observation
+	keys             iter.Seq2[string, []history.Op]
+	faults           []history.Span
+	periods          []Period
+	applied          nemesis.Schedule
+	terms            healthTerms
+	lasting          []string // see Property.Lasting
+	deviations       []nemesis.Deviation
+	promisedRecovery time.Duration
 }
 
 // withoutCrashedNodes returns r without the polls of the nodes that never came back.

@@ -57,6 +57,12 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 			return unknown("no write succeeded within %v of %s, but %s", e.Within(), formatTime(from), describeDeviation(deviation))
 		case doubt != "":
 			return unknown("%s", doubt)
+		case e.Within() == seen.promisedRecovery:
+			v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
+				"The store promises `available: majority`, and that is its whole time to recover.",
+				window.Text, e.Within(), formatTime(from), seen.terms.condition)
+			v.Summary = "a majority did not serve"
+			return v
 		default:
 			return violated("a write was expected to succeed within %v of %s, when %s again; none did",
 				e.Within(), formatTime(from), seen.terms.condition)

@@ -17,7 +17,7 @@ import (
 //   - The main phase of the run is over ([Injector.Stop]), or a user ends it ([Injector.Shorten]).
 //
 // Its healing then begins at once, unless [lifecycle.mustPostponeHealing]. The limit of a scene's wait for a takeover
-// comes from untilTakeover, in nemesis/scene_elections.go.
+// comes from untilTakeover, in nemesis/scene_elections.go, and [lifecycle.limitTakeoverWait] may lower it.
 
 // expiry is the progress of a fault in force towards its end.
 type expiry struct {
@@ -70,7 +70,7 @@ func (s *step) advanceEnding(event nemesis.Event, now time.Duration) {
 
 // watchForTakeover looks for the [nemesis.Takeover] of each fault, given an operation that has just completed. A takeover
 // needs two things: a node that is no target has acknowledged an update that began under the fault, and the latest known
-// leader is no target.
+// leader, if the store reports one, is no target.
 func (lc *lifecycle) watchForTakeover(op history.Op) {
 	for _, s := range lc.steps {
 		if s.stage != inForce {
@@ -114,6 +114,9 @@ func (lc *lifecycle) announceExpiry(s *step, now time.Duration) {
 	hasExpired := s.stage == inForce && s.at <= now
 	if hasExpired && !s.attempt.expiry.announced {
 		s.attempt.expiry.announced = true
+		if !lc.stopped {
+			lc.takeovers.add(s)
+		}
 		lc.notify(nemesis.OfStep(s.id, nemesis.Expires), now)
 	}
 }

@@ -94,6 +94,7 @@ type lifecycle struct {
 	attempts   []*attempt      // all that was done to the cluster, in the order in which it began
 	misses     []miss          // the parts of the plan that were not carried out
 	triedKinds map[string]bool // the kinds of fault that have come due, even if they found no targets
+	takeovers  takeoverRecord
 
 	// faultEvents counts, by node, the starts and ends of the attempts that damage it. The run asks for this number
 	// after every operation, which is too often to go through the attempts.
@@ -177,6 +178,7 @@ func (lc *lifecycle) inject(s *step, bound nemesis.Fault, now time.Duration) err
 	s.attempt, s.bindErr = a, nil
 	s.stage, s.at = injecting, never
 
+	lc.limitTakeoverWait(s)
 	lc.interruptRestarts(s)
 	lc.countFaultEvent(s)
 	lc.announceLinkChange(s)

@@ -75,6 +75,18 @@ func (l *loads) hasLoad(load nemesis.Load, now time.Duration) bool {
 	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.Load == load && s.isLoaded(now) })
 }
 
+// isTestingMajority reports whether a fault is waiting for a bare majority to accept a write.
+func (l *loads) isTestingMajority() bool {
+	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.isInjected() && s.testsMajority() })
+}
+
+// isDown reports whether a fault has killed or paused node n.
+func (l *loads) isDown(n history.NodeID) bool {
+	return slices.ContainsFunc(l.steps(), func(s *step) bool {
+		return s.isInjected() && slices.Contains(s.damagedNodes(), n) && s.attempt.fault.Damage().Whole
+	})
+}
+
 // isSurging reports whether a fault with a burst has come into force within the last surgeTime.
 func (l *loads) isSurging(now time.Duration) bool {
 	return slices.ContainsFunc(l.steps(), func(s *step) bool {

@@ -57,16 +57,26 @@ type behaviour struct {
 	hit         bool   // whether the event occurred on a node that one of those faults hit
 }
 
-// nextIndex returns the index in q.pending of the play that comes next. Among equals, the plan's order decides.
-func (q *sceneQueue) nextIndex() int {
+// nextIndex returns the index in q.pending of the play that comes next. Among equals, the plan's order decides. The plan
+// has each scene once before it repeats any.
+//
+// lacksFailover is set if the store seems unable to replace its leader.
+func (q *sceneQueue) nextIndex(lacksFailover bool) int {
+	// Scenes that are all about elections can show little of such a store, so every other scene gets its play first.
+	if lacksFailover {
+		isPromising := func(p *play) bool { return q.stats[p.scene].plays == 0 && !p.needsElections() }
+		if i := slices.IndexFunc(q.pending, isPromising); i >= 0 {
+			return i
+		}
+	}
+
 	next, leastUsed := 0, math.Inf(1)
 	for i, p := range q.pending {
 		stats := q.stats[p.scene]
 
-		// First come the scenes that the run still needs. In a default run of a minute or more, those are the scenes that
-		// aim at a situation of Raft that the run can observe: each gets one play, and up to three while its situation
-		// has not arisen. A workload with locks also needs one play of the scene for locks. See harness/run_situations.go.
-		if q.isPreferred != nil && q.isPreferred(p.scene, stats.plays) {
+		// First come the scenes that the run still needs; see harness/run_scene_order.go. Without a failover, a situation
+		// that was missed once would only be missed again.
+		if q.isNeeded(p) && !lacksFailover {
 			return i
 		}
 
@@ -81,6 +91,21 @@ func (q *sceneQueue) nextIndex() int {
 		}
 	}
 	return next
+}
+
+func (q *sceneQueue) isNeeded(p *play) bool {
+	return q.isPreferred != nil && q.isPreferred(p.scene, q.stats[p.scene].plays)
+}
+
+// needsElections reports whether the play is a series of takeovers, each of which builds on the one before.
+func (p *play) needsElections() bool {
+	takeovers := 0
+	for _, s := range p.steps {
+		if s.awaitsTakeover() && !s.testsMajority() {
+			takeovers++
+		}
+	}
+	return takeovers > 1
 }
 
 // expectedNovelty estimates how many new behaviours we would see if we played this scene once more. An
@@ -131,8 +156,8 @@ func (q *sceneQueue) nextTime() time.Duration {
 }
 
 // pop removes the next play from the queue, and returns it.
-func (q *sceneQueue) pop() *play {
-	i := q.nextIndex()
+func (q *sceneQueue) pop(lacksFailover bool) *play {
+	i := q.nextIndex(lacksFailover)
 	next := q.pending[i]
 	q.pending, q.times = slices.Delete(q.pending, i, i+1), q.times[1:]
 	return next

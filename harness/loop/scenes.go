@@ -30,9 +30,10 @@ type stepRunner interface {
 
 // scenePlayer hands the steps of one play after another to a stepRunner.
 type scenePlayer struct {
-	runner  stepRunner
-	service *service
-	queue   sceneQueue
+	runner    stepRunner
+	service   *service
+	takeovers *takeoverRecord
+	queue     sceneQueue
 
 	current   *play    // the latest play; nil before the first
 	completed []string // the scenes of the plays in which every fault took effect
@@ -41,10 +42,16 @@ type scenePlayer struct {
 // advance starts the next play if one is due. It returns the time at which it should be called again.
 func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 	if p := sp.current; p != nil && !p.isOver {
+		// The run has failed, and each further wait for the majority would take the whole time to recover.
+		if sp.takeovers.hasBrokenPromise() {
+			sp.runner.withdraw(p.steps)
+			sp.queue.pending = nil
+		}
+
 		// The store must acknowledge changes again, and then gets a rest that grows with its recovery (see
 		// service.hasRested). If it does not recover, no further scene begins; see Injector.Stalled.
 		hasEnded := sp.finishSteps(p, now)
-		if !hasEnded || !sp.service.hasRested(now) {
+		if !hasEnded || !sp.service.hasRested(now, sp.restLimit()) {
 			return now + playPollInterval
 		}
 
@@ -59,12 +66,20 @@ func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 		return due
 	}
 
-	sp.current = sp.queue.pop()
+	sp.current = sp.queue.pop(sp.takeovers.isFutile())
 	sp.current.began, sp.current.lastActive = now, now
 	for _, s := range sp.current.steps {
 		sp.runner.start(s, now)
 	}
 	return now
+}
+
+// restLimit returns the longest rest before the next scene.
+func (sp *scenePlayer) restLimit() time.Duration {
+	if slices.ContainsFunc(sp.queue.pending, sp.queue.isNeeded) {
+		return hurriedRestTimeMax
+	}
+	return restTimeMax
 }
 
 // finishSteps tries to wrap up the steps of a play, and reports whether none is left.

@@ -29,3 +29,26 @@ func TestHoldingClientsBackDoesNotLengthenTheirBackOff(t *testing.T) {
 	g.Done(history.Op{Outcome: history.Failed, End: 5 * time.Second})
 	require.Equal(t, workloads.Ready, statusAt(6*time.Second))
 }
+
+func TestADeadNodeDoesNotUseUpSparseWrites(t *testing.T) {
+	c, w := &watchedCluster{down: map[history.NodeID]bool{}}, workloads.Register()
+	kill := nemesis.Step{For: time.Minute, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}}
+	inj := NewInjector(c, silentRecorder{}, nemesis.Schedule{kill}, 1, func() history.NodeID { return "n2" })
+	l := New(c, silentRecorder{}, rand.New(rand.NewPCG(1, 1)), inj)
+	require.NoError(t, l.Run(t.Context(), time.Second, func() bool { return false }))
+	inj.loads.repairedAt = time.Minute
+
+	l.Enlist(3, 0, c.Nodes())
+	g := l.Steer(onlyWrites{}, w, inj, 1)
+	var sent []history.Func
+	for _, client := range l.clients.free {
+		sent = append(sent, g.Next(workloads.View{Now: time.Second, Rand: l.rand, Free: []workloads.Client{client}}).Input.F)
+	}
+	require.Equal(t, []history.Func{history.Write, history.Write, history.Read}, sent)
+}
+
+type onlyWrites struct{ workloads.Generator }
+
+func (onlyWrites) Next(v workloads.View) workloads.Next {
+	return workloads.Next{Status: workloads.Ready, Client: v.Free[0], Input: history.Input{F: history.Write, Key: "k"}}
+}

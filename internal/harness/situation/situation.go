@@ -102,12 +102,10 @@ func (t *Tracker) Missed(scenes ...string) (summaries []string) {
 const playsMax = 3
 
 // NeedsPlay reports whether a scene that has had so many plays needs another one for the sake of its situations. It
-// needs the first even if they have arisen by chance, because it also steers the clients into them.
+// needs the first even if they have arisen by chance or cannot be seen, because it also steers the clients into them.
 func (t *Tracker) NeedsPlay(scene string, plays int) bool {
 	if plays == 0 {
-		return slices.ContainsFunc(definitions, func(d definition) bool {
-			return nemesis.SceneID(d.scene) == scene && t.obstacle(d) == ""
-		})
+		return slices.ContainsFunc(definitions, func(d definition) bool { return nemesis.SceneID(d.scene) == scene })
 	}
 	return plays < playsMax && len(t.Missed(scene)) > 0
 }

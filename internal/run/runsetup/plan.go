@@ -148,8 +148,11 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Name += "-" + o.Bug
 	}
 	t.Direct = t.Direct || sys.IsReference()
-	if sys.IsReference() && t.Profile == nemesis.DefaultMix && runtime != harness.Simulated {
-		t.NodeArgs = withShortLog(t.NodeArgs)
+	if sys.IsReference() && runtime != harness.Simulated { // the simulator has its own rule for liveness, and its own logs
+		t.MajorityServes = true
+		if t.Profile == nemesis.DefaultMix {
+			t.NodeArgs = withShortLog(t.NodeArgs)
+		}
 	}
 	if d := sys.Description; d != nil {
 		t.Described = true

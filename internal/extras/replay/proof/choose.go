@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/internal/run/experiment"
+	"senkei/nemesis"
 )
 
 // This file derives from a failed simulated run a scenario that fails often and cheaply on other seeds. It cuts off the
@@ -30,7 +31,13 @@ func (t *Trial) ChooseScenario(ctx context.Context, failed *experiment.Run, with
 	if err != nil {
 		return err
 	}
-	return t.Loop.Within(within, func() error { return t.chooseScenario(ctx, failed.Spec, c) })
+
+	// The default scenes have expectations, which are not even judged if the majority served in time.
+	planned := failed.Spec
+	if planned.Test.Profile == nemesis.DefaultMix && len(failed.Result.Expectations) == 0 {
+		planned = planned.WithoutExpectations()
+	}
+	return t.Loop.Within(within, func() error { return t.chooseScenario(ctx, planned, c) })
 }
 
 func (t *Trial) chooseScenario(ctx context.Context, planned experiment.Spec, c course) error {
