@@ -45,7 +45,7 @@ package: ## write packages for Linux, macOS and Windows into dist/ (PLATFORMS=li
 
 ##@ For maintainers: longer tests
 .PHONY: test-all test-race test-toolchains test-arm64 test-faults test-images test-crashes test-generated \
-	test-maelstrom test-kubernetes bugs course
+	test-designs test-maelstrom test-kubernetes bugs course
 
 test-all: ## all tests, with long random campaigns, browsers, the course and containers
 	@$(MAKE) --no-print-directory test SLOW=1
@@ -97,6 +97,10 @@ test-crashes: ## kill Senkei at 20 moments of a storm, heal, and look for what i
 test-generated: ## check stores with generated defects, and count the verdicts (SEEDS=1-10000 KEEP=DIR)
 	go test -C internal/dev/defects -vet=off -timeout 0 -run TestGeneratedStores $(TESTFLAGS) -seeds $(SEEDS) \
 		$(if $(KEEP),-v -keep "$(abspath $(KEEP))")
+
+test-designs: ## make a default run on each design and defect of a small store (SEEDS=1-3 CELLS=REGEXP KEEP=DIR)
+	go test -C internal/dev/designs -vet=off -timeout 0 -run 'TestTable/($(CELLS))' $(TESTFLAGS) \
+		-seeds $(if $(filter command line,$(origin SEEDS)),$(SEEDS),1-3) $(if $(KEEP),-keep "$(abspath $(KEEP))")
 
 RUNS ?= 20
 JOBS ?= 10
