@@ -172,10 +172,12 @@ func (t Test) outagePeriods() (all []promise.Outage) {
 	return all
 }
 
-// adaptWorkload adapts a transactional workload to the test. The returned workload checks transactions
-// against the isolation level of the test, and tolerates the rollbacks that t.Crash permits. A workload without
-// transactions is returned unchanged.
+// adaptWorkload adapts a workload's property to the test. Registers admit deletes if the test adds those. Transactions
+// are checked against the isolation level of the test, and may have the rollbacks that t.Crash permits.
 func (t Test) adaptWorkload(w workloads.Workload) workloads.Workload {
+	if w.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete) {
+		w.Property = workloads.Delete().Property
+	}
 	if w.Object == history.OnStore {
 		w = w.At(t.level())
 		p := promise.Transactions{

@@ -48,6 +48,7 @@ func (j *runJudge) check(
 ) (run, strict checker.Verdict, err error) {
 	t, h := j.test, r.Ops
 	r.MainPhase = time.Duration(t.Time)
+	r.DeletesAreApart = slices.Contains(t.With, history.Delete) && !t.guarantees().IsWeak()
 	for i, fault := range h.Faults {
 		h.Faults[i].Text = violation.PlainCrash(fault.Text)
 	}

@@ -68,7 +68,7 @@ type Test struct {
 	Runtime    string `json:"runtime" part:"setting"`
 	Bug        string `json:"bug,omitempty" part:"setting"` // deliberately injected bug
 	Workload   string `json:"workload" part:"setting"`
-	// With lists those of the workload's Extras that the system supports.
+	// With lists those of the workload's Extras that the system supports; see [workloads.Options].
 	With []history.Func `json:"with,omitempty" part:"setting"`
 	// The kinds of operation that were left out of the workload because the system does not support them.
 	Without []history.Func   `json:"without,omitempty" part:"setting"`
@@ -83,6 +83,8 @@ type Test struct {
 	Roles   cluster.Roles `json:"roles,omitempty" part:"setting"`
 	Clients int           `json:"clients" part:"setting"`
 	Keys    int           `json:"keys" part:"setting"`
+	// SharedKeys makes each client use all keys; see [workloads.Options]. It is unset in files written by older versions.
+	SharedKeys bool `json:"shared_keys,omitempty" part:"setting"`
 	// KeyPrefix is the prefix that every key has in the store. The history records the keys without it. It is
 	// set only if the store may hold data from before the run.
 	KeyPrefix string `json:"key_prefix,omitempty" part:"derived"`
@@ -343,7 +345,7 @@ func (t Test) options() workloads.Options {
 	return workloads.Options{
 		Clients: t.Clients, Nodes: len(t.clientNodes()), Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate,
 		Skew: t.Skew, Reads: t.Reads, ValueBytes: t.ValueBytes, TxnLength: t.TxnLength, Without: t.Without,
-		With: t.With,
+		With: t.With, SharedKeys: t.SharedKeys,
 	}
 }
 

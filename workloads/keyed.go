@@ -107,17 +107,25 @@ func (k *keyedPhase) Next(v View) Next {
 		return Next{Status: Pending}
 	}
 	c := pick(v.Rand, v.Free)
-	group := k.groups[c.Slot]
+	return k.nextIn(k.groups[c.Slot], c, v.Rand)
+}
+
+// nextIn returns a request of client c on the key of the given group.
+func (k *keyedPhase) nextIn(group *clientGroup, c Client, rng *rand.Rand) Next {
 	if group.left == 0 {
 		delete(k.current, group.key)
-		k.keysUsed++
-		*group = clientGroup{key: keyName(k.keysUsed), left: k.opsPerKey, generator: k.newGenerator()}
+		*group = clientGroup{key: k.newKey(), left: k.opsPerKey, generator: k.newGenerator()}
 		k.current[group.key] = group
 	}
 	group.left--
-	in := group.generator.next(v.Rand, c, k.readShares[c.Slot])
+	in := group.generator.next(rng, c, k.readShares[c.Slot])
 	in.Key = group.key
 	return Next{Status: Ready, Client: c, Input: in}
+}
+
+func (k *keyedPhase) newKey() string {
+	k.keysUsed++
+	return keyName(k.keysUsed)
 }
 
 // Done passes op to the generator of op's key, if that key is still in use.

@@ -32,8 +32,12 @@ type Options struct {
 	// The kinds of operation that the store does not support, such as history.CAS. A workload leaves these out
 	// if it can do without them (see Workload.Spares). It still issues an operation that it cannot do without.
 	Without []history.Func
-	// With lists those of Workload.Extras that the store supports.
+	// With lists those of Workload.Extras that the store supports. For [Register], it lists the operations that also
+	// test empty keys.
 	With []history.Func
+	// SharedKeys makes each client of [Register] and its variants use all current keys, and not only that of its group.
+	// Each node is then asked to read and to write each key, so any two nodes can contradict each other.
+	SharedKeys bool
 }
 
 func (o Options) has(f history.Func) bool { return slices.Contains(o.With, f) }

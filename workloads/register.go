@@ -20,6 +20,9 @@ import (
 // named k1, k2, … and are never reused. No value is written twice in a run.
 //
 // About half of a group's clients only read, so that reads continue while writers wait for a partitioned leader.
+//
+// If Options.With names compare-and-set or delete, a few further keys get that operation while they are empty, or are
+// emptied by it. A history with deletes needs the property of [Delete].
 func Register() Workload {
 	return Workload{
 		Name:      "register",
@@ -28,13 +31,26 @@ func Register() Workload {
 		Functions: []history.Func{history.Read, history.Write, history.CAS},
 		Spares:    []history.Func{history.CAS},
 		Property:  specs.Register.Property,
-		Phases: func(o Options) Phases {
-			return newRegister(o).withFinalPhase(o, history.Input{F: history.Read})
-		},
+		Phases:    registerPhases,
 		Timeline: func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error {
+			if !specs.Register.Knows(h) {
+				return porcupine.Visualize(ctx, models.KV{}, lim, h, w)
+			}
 			return porcupine.Visualize(ctx, models.Register{}, lim, h, w)
 		},
 	}
+}
+
+func registerPhases(o Options) Phases {
+	r := newRegister(o)
+	phases := r.withFinalPhase(o, history.Input{F: history.Read})
+	phases.Main = Timed(r, o)
+
+	if o.has(history.CAS) || o.has(history.Delete) {
+		e := &emptyKeyPhase{register: r, updates: map[history.NodeID]int{}}
+		phases.Main, phases.Retired = Timed(e, o), e.isRetired
+	}
+	return phases
 }
 
 // The register type generates the main phase of the [Register] workload. It does not limit the request
@@ -43,6 +59,7 @@ type register struct {
 	*keyedPhase
 	options   Options
 	roles     [][]history.Func // the kinds of operation that each client may issue, by Client.Slot
+	requests  []int            // how many each client has sent, by Client.Slot; only with Options.SharedKeys
 	lastValue int64            // last value generated for a write
 }
 
@@ -59,21 +76,52 @@ var (
 )
 
 func newRegister(o Options) *register {
-	r := &register{options: o}
-	for _, size := range o.groupSizes() {
-		r.assignRoles(o, size)
+	r := &register{options: o, requests: make([]int, o.Clients)}
+	if o.SharedKeys {
+		r.assignRoles(o, o.Clients)
+	} else {
+		for _, size := range o.groupSizes() {
+			r.assignRoles(o, size)
+		}
 	}
+
 	r.keyedPhase = newKeyed(o, func() keyGenerator {
 		return &registerKey{register: r, seen: []history.Value{history.Absent}}
 	})
 	return r
 }
 
+// Next gives the next request to a random free client.
+func (r *register) Next(v View) Next {
+	o := r.options
+	if !o.SharedKeys || len(v.Free) == 0 {
+		return r.keyedPhase.Next(v)
+	}
+
+	c := pick(v.Rand, v.Free)
+	if o.Skew > 0 {
+		return r.nextIn(pick(v.Rand, r.groups), c, v.Rand)
+	}
+
+	// The client visits the groups in turn. A random choice would at times put most of a burst on one key, and the cost of
+	// a check is exponential in the number of open updates.
+	groupSize := o.Clients / o.Keys
+	group := (c.Slot/groupSize + r.requests[c.Slot]) % o.Keys
+	r.requests[c.Slot]++
+	return r.nextIn(r.groups[group*groupSize], c, v.Rand)
+}
+
+func (r *register) newValue() history.Value {
+	r.lastValue++
+	return r.options.value(r.lastValue)
+}
+
 // assignRoles handles a set of size clients that will work on the same key. For each of them, it decides which
 // kinds of operation the client may issue, and appends the result to r.roles.
 //
 // Normally some clients only read, and the others only write (see isReader). If that would leave the key without
-// a reader or without a writer, all of its clients both read and write.
+// a reader or without a writer, all of its clients both read and write. With Options.SharedKeys, so does a node's only
+// client.
 func (r *register) assignRoles(o Options, size int) {
 	first, readers := len(r.roles), 0
 	for range size {
@@ -84,8 +132,11 @@ func (r *register) assignRoles(o Options, size int) {
 			r.roles = append(r.roles, writer)
 		}
 	}
-	if readers == 0 || readers == size {
-		for slot := first; slot < len(r.roles); slot++ {
+
+	lacksRole := readers == 0 || readers == size
+	for slot := first; slot < len(r.roles); slot++ {
+		isOnlyClient := slot < o.Nodes && slot+o.Nodes >= o.Clients
+		if lacksRole || o.SharedKeys && isOnlyClient {
 			r.roles[slot] = readerWriter
 		}
 	}
@@ -113,8 +164,7 @@ func (k *registerKey) next(rng *rand.Rand, c Client, readShare readFraction) his
 		in.F = history.Write
 	}
 	if in.F != history.Read {
-		k.lastValue++
-		in.Value = k.options.value(k.lastValue)
+		in.Value = k.newValue()
 	}
 	if in.F == history.CAS {
 		in.Expect = k.expect(rng)

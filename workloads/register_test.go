@@ -339,3 +339,23 @@ func TestAKeyIsRetiredOnceItsLastOperationIsDrawn(t *testing.T) {
 		}
 	})
 }
+
+func TestEachNodeReadsAndWritesEachSharedKey(t *testing.T) {
+	type request struct {
+		node   history.NodeID
+		key    string
+		isRead bool
+	}
+	for nodes := 1; nodes <= 9; nodes++ {
+		for _, skew := range []float64{0, 1} {
+			o := Options{Clients: 10, Nodes: nodes, Keys: 2, OpsPerKey: 10_000, Skew: skew, SharedKeys: true}
+			s := simulate(o, 1).spend(200 * time.Millisecond).run(Register().Phases(o).Main)
+
+			asked := map[request]bool{}
+			for _, op := range s.ops {
+				asked[request{op.Node, op.In.Key, op.In.F == history.Read}] = true
+			}
+			require.Len(t, asked, 2*nodes*o.Keys, "%+v", o)
+		}
+	}
+}

@@ -32,6 +32,8 @@ const (
 // docs/compatibility.md).
 type Judgement struct {
 	Verdicts []Verdict `json:"verdicts"`
+	// OmitsDeletedKeys is set if the weaker models were checked only on the keys that got no delete.
+	OmitsDeletedKeys bool `json:"omits_deleted_keys,omitempty"`
 }
 
 // Verdict says whether a history satisfies one consistency model.
@@ -97,7 +99,7 @@ func Judge(
 			verdicts[i] = Verdict{Model: verdicts[i].Model, Status: checker.Valid}
 		}
 	}
-	return Judgement{append(verdicts, checkEventual(h))}.TestedBy(h.Ops)
+	return Judgement{Verdicts: append(verdicts, checkEventual(h))}.TestedBy(h.Ops)
 }
 
 // budgetGiven names the limit that caused ctx to end, for use in a message. It returns "the memory given" or
@@ -147,7 +149,7 @@ func (j Judgement) Holds() bool { return len(j.strongestModels(holds)) > 0 }
 // hold.
 func (j Judgement) Strongest() string {
 	if holding := j.strongestModels(holds); len(holding) > 0 {
-		return "Strongest model known to hold: " + strings.Join(holding, ", ") + "."
+		return "Strongest model known to hold" + j.scope() + ": " + strings.Join(holding, ", ") + "."
 	}
 	return noneHolds
 }
@@ -167,7 +169,7 @@ func (j Judgement) Summary() string {
 
 	var clauses []string
 	if holding := j.strongestModels(holds); len(holding) > 0 {
-		clauses = append(clauses, "still holds: "+nounPhrases(holding))
+		clauses = append(clauses, "still holds"+j.scope()+": "+nounPhrases(holding))
 	}
 	untested := slices.DeleteFunc(j.strongestModels(isSatisfied), func(model string) bool { return holds(j.Of(model)) })
 	if len(untested) > 0 {
@@ -181,6 +183,13 @@ func (j Judgement) Summary() string {
 		}
 	}
 	return text + "."
+}
+
+func (j Judgement) scope() string {
+	if j.OmitsDeletedKeys {
+		return " on the keys without deletes"
+	}
+	return ""
 }
 
 func isSatisfied(v Verdict) bool { return v.Status == checker.Valid }

@@ -234,6 +234,9 @@ func (c *client) runSteps(
 			finished = true
 		}
 		out, err := rule.output(a, in)
+		if err == nil && in.F == history.CAS && mayMeanAbsent(q, out) {
+			out, err = history.Output{}, unclearf(a, "the cas found %s: if that means no value, add a rule that says absent", out.Value)
+		}
 		if err == nil && in.F == history.Acquire {
 			err = c.keepHandle(q, rule, a, scope)
 		}
@@ -244,6 +247,13 @@ func (c *client) runSteps(
 		return out, err
 	}
 	panic("declared: an operation has no question")
+}
+
+// mayMeanAbsent reports whether a refused compare-and-set found a zero value, and q has no rule for a missing key. Many
+// stores answer like that for such a key, and no built-in workload writes these values.
+func mayMeanAbsent(q *Question, out history.Output) bool {
+	isZero := out.Value == history.Text("") || out.Value == history.Int(0)
+	return isZero && !out.Swapped && !hasVerdict(q.Answers, "absent")
 }
 
 // dropSessions closes the Redis and SQL connections of an operation that stopped partway through its steps.

@@ -238,6 +238,9 @@ func Render(ctx context.Context, write func(io.Writer) error) ([]byte, error) {
 // for details that help the user: line numbers, weaker models that hold, and a hint. These details never change the
 // verdict.
 func (p plan) judgeOperations(ctx context.Context, r *Result) error {
+	if p.Model == "" && p.Property == nil && r.hasDeletes {
+		p.spec = specs.KV
+	}
 	property, err := p.propertyOf(r.Input)
 	if err != nil {
 		return err
@@ -320,13 +323,20 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 func (in *Input) WeakerModels(
 	ctx context.Context, p checker.Property, v checker.Verdict, lim checker.Limits,
 ) (*consistency.Judgement, error) {
-	if v.Status != checker.Invalid || !consistency.Applies(in.Ops.History) {
+	mayApply := in.DeletesAreApart || consistency.Applies(in.Ops.History)
+	if v.Status != checker.Invalid || !mayApply {
 		return nil, nil
 	}
 	h, ok, err := in.wholeIfAffordable(ctx)
+	if in.DeletesAreApart {
+		h.Ops = withoutDeletedKeys(h.Ops)
+		broken := checker.BrokenKeys(v)
+		ok = ok && slices.ContainsFunc(h.Ops, func(op history.Op) bool { return slices.Contains(broken, op.In.Key) })
+	}
 	if !ok || !consistency.Applies(h) {
 		return nil, err
 	}
+
 	ctx, release := judge.GuardMemory(ctx, lim)
 	defer release()
 	weaker, _ := judge.Await(ctx, func() *consistency.Judgement {
@@ -335,9 +345,21 @@ func (in *Input) WeakerModels(
 		if final > 0 {
 			judged = judged.TestedBy(h.Ops[:final])
 		}
+		judged.OmitsDeletedKeys = in.DeletesAreApart
 		return &judged
 	})
 	return weaker, nil
+}
+
+// withoutDeletedKeys returns the operations on the keys that got no delete.
+func withoutDeletedKeys(ops []history.Op) []history.Op {
+	isDeleted := map[string]bool{}
+	for _, op := range ops {
+		if op.In.F == history.Delete {
+			isDeleted[op.In.Key] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isDeleted[op.In.Key] })
 }
 
 // Page returns the content of the HTML report.

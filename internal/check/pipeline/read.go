@@ -67,11 +67,15 @@ type Input struct {
 	Notes        []string
 	// MainPhase is the length of a run's main phase, or 0 for a file. Only that phase tests the weaker models.
 	MainPhase time.Duration
+	// DeletesAreApart is set if only a few keys of their own get deletes. The weaker models, which know no deletes, are then
+	// checked on the other keys.
+	DeletesAreApart bool
 
-	source  source // zero if the history was given in memory
-	file    *formats.File
-	options ReadOptions
-	whole   *history.History // caches the result of Input.Whole for a streamed history
+	source     source // zero if the history was given in memory
+	file       *formats.File
+	options    ReadOptions
+	whole      *history.History // caches the result of Input.Whole for a streamed history
+	hasDeletes bool
 	// admitErr is the error that ReadOptions.Admit returned for an operation, and refusedID is that operation's
 	// ID. If Admit refused several operations, these fields describe the one with the lowest ID.
 	admitErr  error
@@ -200,6 +204,7 @@ func (in *Input) accept(op *history.Op) {
 	if op.Out.Revision != 0 {
 		in.revisions++
 	}
+	in.hasDeletes = in.hasDeletes || op.In.F == history.Delete
 	refusedEarlier := in.admitErr != nil && op.ID > in.refusedID
 	if in.options.Admit == nil || refusedEarlier {
 		return

@@ -165,7 +165,7 @@ func (b *Baseline) addSuccess(f form, op history.Op) {
 	switch {
 	case f == creatingCAS && !op.Out.Swapped:
 		b.addSample(refusedCreation, op.In)
-	case op.In.F == history.CAS && !op.Out.Swapped:
+	case op.In.F == history.CAS && !op.Out.Swapped && op.Out.Value != history.Absent:
 		b.addSample(mismatchedCAS, op.In)
 	case op.In.F == history.Delete && op.Out.Revision > 0:
 		b.hasDeleteRevisions = true

@@ -94,6 +94,7 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 	if err != nil {
 		return sys, err
 	}
+	o.HasDefaultWorkload = !flags.Changed("workload") && o.Bug == "" // a bug comes with its workload
 	explicit := runsetup.Explicit{
 		NodeCount: flags.Changed("nodes"), OpTimeout: flags.Changed("op-timeout"), Nemesis: flags.Changed("nemesis"),
 		Rate: flags.Changed("rate"), Time: flags.Changed("time"),

@@ -54,6 +54,8 @@ type Options struct {
 	Given cluster.System
 	// PreferLocal makes the runtime "auto" choose local processes, unless the store comes with its own nodes.
 	PreferLocal bool
+	// HasDefaultWorkload is set if nobody has named a workload. The registers then also get requests on empty keys.
+	HasDefaultWorkload bool
 
 	// timeFollowsSchedule lets a run grow to fit its schedule, because the user gave no --time.
 	timeFollowsSchedule bool

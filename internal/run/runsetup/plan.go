@@ -22,6 +22,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/compose/services"
+	"senkei/internal/harness/promise"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -77,12 +78,7 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 		return nil, err
 	}
 	t := o.newTest(sys, rt.Name)
-	for _, f := range sys.MissingOptionalFuncs(w) {
-		if !slices.Contains(t.Without, f) {
-			t.Without = append(slices.Clip(t.Without), f)
-		}
-	}
-	t.With = sys.SupportedExtras(w)
+	o.planRequests(&t, sys, w)
 	if err := resolveIsolation(&t, sys, w); err != nil {
 		return nil, err
 	}
@@ -107,6 +103,29 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 	}
 	o.Runtime = rt.Name
 	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
+}
+
+// planRequests records in t which operations the clients send, and how they share the keys.
+func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.Workload) {
+	for _, f := range sys.MissingOptionalFuncs(w) {
+		if !slices.Contains(t.Without, f) {
+			t.Without = append(slices.Clip(t.Without), f)
+		}
+	}
+	t.With = sys.SupportedExtras(w)
+
+	// Under a weak promise, each client already reads and writes, and not every check can decide deletes. The simulator
+	// of state machines inspects the nodes itself, and its seeds must keep their runs.
+	isWeak := promise.Promise{Model: t.Promised}.IsWeak()
+	if isWeak || t.Runtime == harness.Simulated || w.Object != history.OnRegister {
+		return
+	}
+	t.SharedKeys = true
+
+	if o.HasDefaultWorkload && w.Name == workloads.Register().Name {
+		w.Extras = []history.Func{history.CAS, history.Delete}
+		t.With = slices.DeleteFunc(sys.SupportedExtras(w), func(f history.Func) bool { return slices.Contains(t.Without, f) })
+	}
 }
 
 // leavesSwapsUntested reports whether s kills nodes that could return at other addresses, and never lets them.

@@ -10,7 +10,9 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/workloads"
 )
 
 func TestOnlyDefaultFaultsGoWithoutMissingPauses(t *testing.T) {
@@ -33,4 +35,20 @@ func TestOnlyDefaultFaultsGoWithoutMissingPauses(t *testing.T) {
 
 	_, _, err := plan(Options{}, "")
 	require.ErrorContains(t, err, "there are no cgroups")
+}
+
+func TestOnlyTheDefaultWorkloadTestsEmptyKeys(t *testing.T) {
+	sys, err := systems.Find(systems.Reference)
+	require.NoError(t, err)
+	plan := func(isDefault bool, test harness.Test) harness.Test {
+		o := Options{HasDefaultWorkload: isDefault}
+		o.planRequests(&test, sys, workloads.Register())
+		return test
+	}
+
+	require.Equal(t, harness.Test{SharedKeys: true, With: []history.Func{history.CAS, history.Delete}}, plan(true, harness.Test{}))
+	require.Equal(t, harness.Test{SharedKeys: true}, plan(false, harness.Test{}))
+	for _, unchanged := range []harness.Test{{Promised: "causal"}, {Runtime: harness.Simulated}} {
+		require.Equal(t, unchanged, plan(true, unchanged))
+	}
 }
