@@ -231,7 +231,7 @@ func (n *node) handleResponse(peer int, req request, resp response) {
 		}
 	case resp.OK:
 		n.acknowledge(peer, req.LogIndex+len(req.Entries))
-	case n.defect != noCatchUp:
+	case n.defect != noCatchUp || resp.RetryFrom == 1: // or a late starter could keep the store from ever serving
 		n.next[peer] = resp.RetryFrom
 	}
 }
