@@ -23,6 +23,8 @@ processes:
 ready:
   - tcp: client
 
+# A Raft store also needs leader, replicas, a short log and short timeouts. See "Test a Raft store" in the tutorial.
+
 # The client program performs the operations. EDIT its functions connect, read and write in client.go.
 program:
   package: "./senkeiclient"
