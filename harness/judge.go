@@ -16,6 +16,7 @@ import (
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/secondopinion"
 	"senkei/internal/check/violation"
+	"senkei/internal/harness/untested"
 	"senkei/workloads"
 )
 
@@ -160,7 +161,8 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	if r.Porcupine = j.result.Porcupine; r.Porcupine != nil {
 		j.summarize(r.Porcupine, r.Checks.Status)
 	}
-	r.Observed, r.Missed, r.Fired, r.Situations = t.Observed, t.Missed, t.Fired, t.Situations
+	r.Observed, r.Missed, r.Fired = t.Observed, t.Missed, t.Fired
+	r.Situations, r.Failover = t.Situations, t.Failover
 	r.Assertions, r.OnlyProgram = t.ProgramOutcome.Held, t.HasOnlyProgram()
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
@@ -169,6 +171,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	if r.Checks.Status == checker.Valid {
 		r.Notes = append(r.Notes, t.Untested...)
+		r.NotTested = slices.Concat(untested.Operations(t.Without), t.NotTested)
 	}
 	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
 	r.Notes = append(r.Notes, j.crashStopHint(r.Checks, h.Faults)...)

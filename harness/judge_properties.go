@@ -81,7 +81,6 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		// profile mixed only some fault.
 		{watchCheck, withClients(withoutWatches(coverage(kinds)))},
 
-		{generalCheck, skippedFunctions},
 		{generalCheck, failuresHadNoEffect},
 
 		// Unknown if no watch delivered a change, an answer is malformed, the search for an explanation gave up, or the
@@ -229,17 +228,6 @@ func coverage(kinds nemesis.Table) RunProperty {
 		}
 		return checker.Coverage(funcs, slices.DeleteFunc(slices.Clone(r.Test.Nemesis), wasMomentary)), nil
 	}
-}
-
-// skippedFunctions notes which kinds of operation were left out of the workload because the store's
-// description does not define them. The verdict is always Valid.
-func skippedFunctions(r Recorded) (checker.Property, error) {
-	if len(r.Test.Without) == 0 {
-		return nil, nil
-	}
-	warning := fmt.Sprintf("Not tested, because the description does not say how to do it: %s.",
-		textfmt.Enumerate(r.Test.Without))
-	return asWarning("store features", warning)
 }
 
 // failuresHadNoEffect checks that no operation recorded as failed had a visible effect.

@@ -131,7 +131,7 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 		Seed:    t.Seed, Replay: t.Replay, Again: dir.replayCommand(t, r.Checks), Replayed: dir.describeReplays(),
 		Files: t.Files, Binaries: t.programs(), Programs: t.Programs, Attached: attached,
 		Version: t.Version, Store: dir.storeVersion(t), Logs: logs,
-		Situations: r.Situations, Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
+		Situations: r.Situations, NotTested: r.NotTested, Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
 		Started: t.Started, Duration: time.Duration(r.Duration),
 		Snapshots: r.Observed.Snapshots, MembershipChanges: r.Observed.MembershipChanges, NodeArgs: t.NodeArgs,
 		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations, Diagnosis: dir.diagnosis(),

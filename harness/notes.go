@@ -11,6 +11,7 @@ import (
 	"senkei/internal/check/signature"
 	"senkei/internal/harness/recovery"
 	"senkei/internal/harness/runcheck"
+	"senkei/internal/harness/untested"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
@@ -138,4 +139,9 @@ func (r Result) reasonQuotes(note string) bool {
 // Warnings returns the Notes that are not among the Remarks.
 func (r Result) Warnings() []string {
 	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return slices.Contains(r.Remarks, note) })
+}
+
+// SearchWarnings is [Result.Warnings] for one run of many. It adds the omissions that no other run makes up for.
+func (r Result) SearchWarnings() []string {
+	return append(r.Warnings(), untested.SearchNotes(r.NotTested)...)
 }

@@ -43,6 +43,10 @@ type Result struct {
 	Fired []int `json:"-"`
 	// Situations says which of the situations that Raft has rules for were seen; see Test.Situations.
 	Situations []report.Situation `json:"situations,omitempty"`
+	// Failover is [Test.Failover].
+	Failover bool `json:"-"`
+	// NotTested lists the omissions of a valid run, the gravest first.
+	NotTested []report.Omission `json:"not_tested,omitempty"`
 	// The number of leader changes. The first election does not count.
 	Leaders int `json:"leader_changes"`
 	// The numbers of snapshot installs and membership changes that status polls saw on the nodes.

@@ -118,7 +118,6 @@ func (r *run) finish(p Parts) {
 	r.note(warningNote, r.injector.Unobserved()...)
 	r.recordMajority(p.Schedule)
 	r.noteExitAdvice()
-	r.recordTested()
 }
 
 // recordMajority records what is left to judge of the scenes that waited for a bare majority.

@@ -33,14 +33,16 @@ type outcome struct {
 	FileSizes                map[string]int64
 
 	// The faults, and how much they tested.
-	Fired                                             []int
-	Played, Missed, Unanswered, DisksUnused, Untested []string
-	PartialFaults                                     []time.Duration
-	Deviations                                        []nemesis.Deviation
-	Bypass                                            string
-	Outages                                           []Outage
-	Compactions                                       []history.Period
-	Situations                                        []report.Situation
+	Fired                                   []int
+	Played, Missed, Unanswered, DisksUnused []string
+	PartialFaults                           []time.Duration
+	Deviations                              []nemesis.Deviation
+	Bypass                                  string
+	Outages                                 []Outage
+	Compactions                             []history.Period
+	Situations                              []report.Situation
+	Failover                                bool
+	NotTested                               []report.Omission
 
 	// The nodes and the clients.
 	Recovery                recovery.Record

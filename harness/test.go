@@ -227,7 +227,11 @@ type Test struct {
 	Played []string `json:"played,omitempty" part:"outcome"`
 	// Situations says which of the situations that Raft has rules for were seen. It is empty if the run looked for none.
 	Situations []report.Situation `json:"situations,omitempty" part:"outcome"`
-	// Untested holds the warnings for a valid run that did not get to all that it was meant to test.
+	// Failover is set if the other nodes were seen to take over while a fault held their leader.
+	Failover bool `json:"failover,omitempty" part:"outcome"`
+	// NotTested lists the run's omissions, the gravest first. It is empty in files written by older versions.
+	NotTested []report.Omission `json:"not_tested,omitempty" part:"outcome"`
+	// Untested holds the warnings that older versions wrote in place of NotTested.
 	Untested []string `json:"untested,omitempty" part:"outcome"`
 	// Repeated holds the start times, in nanoseconds, of the operations that a client repeated at a second node. The
 	// history names that node.

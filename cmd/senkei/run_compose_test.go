@@ -62,7 +62,7 @@ func TestComposeServicesAreTested(t *testing.T) {
 		require.Equal(t, 0, code, output)
 		require.Contains(t, output, "Nodes: db_1:8000, db_2:8000 (a guess")
 		require.Contains(t, output, "Faults that hit the leader: 1 kill")
-		require.Contains(t, output, "Killed nodes keep their IP addresses")
+		require.Contains(t, output, "changed IP addresses")
 		require.NoDirExists(t, in("data"))
 		seed, err := os.ReadFile(in("seed/primary"))
 		require.NoError(t, err)

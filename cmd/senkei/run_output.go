@@ -11,7 +11,6 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
@@ -106,27 +105,35 @@ func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
 
 func (p runPrinter) Finished(int64) { p.meter.Finish() }
 
-// addUntried adds the faults that the valid run of t did not try, and the command that tries them.
-func addUntried(v *verdict.Text, cmd *cobra.Command, t harness.Test) {
-	if t.Runtime == harness.Simulated {
-		return
+// nextTest returns the one change that would test most after the valid run of t, as a command or as a sentence. That is
+// the recommended remedy of the gravest omission, or else a search.
+func nextTest(cmd *cobra.Command, t harness.Test) string {
+	// Each seed of the profile mixed has only a few kinds of fault, and leaves the rest to the others.
+	runtime := traits.Of(t.Runtime)
+	isOneOfMany := runtime.VirtualClock && t.Profile == nemesis.MixedProfile
+	for _, o := range t.NotTested {
+		switch {
+		case !o.Recommended || isOneOfMany:
+		case len(o.Flags) > 0:
+			return runcommand.CommandWith(cmd.Flags(), o.Flags)
+		default:
+			return o.Advice
+		}
 	}
-	if t.Runtime == harness.Virtual {
-		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--profile", "--schedule")
-		command := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...)
-		v.AddCode(verdict.RankExplanation, "This was one seed. To try a hundred", command.String())
-		return
+
+	if runtime.VirtualClock {
+		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule")
+		return cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).String() + "  # a hundred seeds"
 	}
-	command := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...)
+
+	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...)
 	if cmd.Flags().Changed("runtime") {
-		command = command.Flag("runtime", t.Runtime)
+		hunt = hunt.Flag("runtime", t.Runtime)
 	}
-	v.Add(verdict.RankVerbose, "Not tried: %s.", textfmt.Enumerate(runcommand.Untried(t)))
-	more := command.String()
 	if t.System == systems.Reference && t.Bug == "" {
-		more += "  # or: make sim"
+		return hunt.String() + "  # or: make sim"
 	}
-	v.AddCode(verdict.RankExplanation, "Try more", more)
+	return hunt.String()
 }
 
 // junitName returns the name of the test case of "senkei run".

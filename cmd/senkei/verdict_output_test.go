@@ -24,11 +24,11 @@ import (
 )
 
 // shownLines returns the lines of the last verdict in output as a terminal of 100 columns shows them, without the
-// warnings. A path or a command counts as one line, since its length depends on the machine.
+// warnings and omissions. A path or a command counts as one line, since its length depends on the machine.
 func shownLines(output string) (shown []string) {
 	verdict := output[strings.LastIndex("\n"+output, "\n\n")+1:]
 	for line := range strings.SplitSeq(strings.TrimSpace(verdict), "\n") {
-		if strings.HasPrefix(line, "Warning: ") || strings.HasPrefix(line, "note: ") {
+		if strings.HasPrefix(line, "Warning: ") || strings.HasPrefix(line, "note: ") || strings.HasPrefix(line, "Not tested: ") {
 			continue
 		}
 		if codeLabel.MatchString(line) {

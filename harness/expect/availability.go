@@ -61,10 +61,6 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s)}
 	e.Outages = s.outages(slices.Concat(a.Applied, a.Unconfirmed))
 	e.Recoveries = s.recoveries(e.Outages, a.Applied)
-	if a.leaderSpared() {
-		e.Caveats = append(e.Caveats,
-			"No fault hit the leader. To test a failover, run longer, or use a schedule with `targets: leader`.")
-	}
 	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(probablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
 	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
 

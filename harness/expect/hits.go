@@ -73,20 +73,6 @@ func describeUntested(hits []checker.Hit) []string {
 	return all
 }
 
-// leaderSpared reports whether the run had faults, and all of them are known to have missed the leader. If
-// the leader was unknown when some fault began, the result is false.
-func (a Availability) leaderSpared() bool {
-	for _, step := range a.Applied {
-		hit, _ := hitNodes(rebind(step.Fault, a.Nodes).Damage(), a.Nodes)
-		// Some faults, such as a transfer of leadership, name no node and no link, so hit is empty. They affect
-		// the whole cluster, and therefore count as hitting the leader too.
-		if step.Led == "" || len(hit) == 0 || slices.Contains(hit, step.Led) {
-			return false
-		}
-	}
-	return len(a.Applied) > 0
-}
-
 // hitNodes returns the nodes that d damages or cuts off, sorted. If there are none, it returns the ends of the damaged
 // links, and sets byLinksOnly: these nodes still have most of their links.
 func hitNodes(d nemesis.Damage, nodes []history.NodeID) (hit []history.NodeID, byLinksOnly bool) {

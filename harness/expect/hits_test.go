@@ -12,26 +12,6 @@ import (
 	"senkei/nemesis"
 )
 
-func TestLeaderIsSparedOnlyIfEveryFaultIsKnownToMissIt(t *testing.T) {
-	kill := func(leader history.NodeID, targets ...history.NodeID) nemesis.Step {
-		return nemesis.Step{Led: leader, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: targets}}}
-	}
-	for name, c := range map[string]struct {
-		applied nemesis.Schedule
-		spared  bool
-	}{
-		"no faults":               {nil, false},
-		"followers":               {nemesis.Schedule{kill("n1", "n2"), kill("n1", "n3")}, true},
-		"a majority of followers": {nemesis.Schedule{kill("n1", "n2", "n3")}, true},
-		"the leader once":         {nemesis.Schedule{kill("n1", "n2"), kill("n3", "n3")}, false},
-		"the leader among others": {nemesis.Schedule{kill("n1", "n1", "n2")}, false},
-		"an unknown leader":       {nemesis.Schedule{kill("", "n2")}, false},
-	} {
-		a := Availability{Applied: c.applied, Nodes: []history.NodeID{"n1", "n2", "n3"}}
-		require.Equal(t, c.spared, a.leaderSpared(), name)
-	}
-}
-
 func TestSilentNodesAreNotBlamedOnAShortStep(t *testing.T) {
 	seen := runData{observations: []Observation{{Asked: 3 * time.Second, Told: 4 * time.Second, Silent: true}}}
 	require.Contains(t, seen.tooFewAnswers(2*time.Second, 9*time.Second).Reason, "leave at least one node running")
@@ -73,7 +53,6 @@ func TestAFaultOnLinksHitsTheirEnds(t *testing.T) {
 
 		damage := rebind(applied[0].Fault, a.Nodes).Damage()
 		require.Equal(t, c.role, role(damage, cluster.Roles{}.For(a.Nodes), "n3"), c.fault)
-		require.Equal(t, c.role == "followers", a.leaderSpared(), c.fault)
 	}
 }
 

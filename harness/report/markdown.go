@@ -52,7 +52,7 @@ func Markdown(r Report) string {
 		out.WriteString(textfmt.MarkdownParagraphs(clipProse(r.Promise, sentenceRunes)))
 	}
 	out.WriteString(r.whyMarkdown())
-	out.WriteString(textfmt.MarkdownParagraphs(r.Activity))
+	out.WriteString(textfmt.MarkdownParagraphs(r.Activity, SummarizeOmissions(r.NotTested)))
 	if about := r.describeSetup(); about != "" {
 		fmt.Fprintf(&out, "\nTested: %s\n", textfmt.EscapeMarkdown(about))
 	}

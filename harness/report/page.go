@@ -85,6 +85,8 @@ type page struct {
 	LeadNote     string
 	Expected     []verdictRow
 	Situations   []Situation
+	NotTested    string
+	Omissions    []omissionRow
 	Availability *availability
 	Verdicts     []verdictRow
 	Replay       string
@@ -199,6 +201,8 @@ func newPage(r Report) *page {
 		Verdicts:     verdictRows(r.Verdict, 0, nil),
 		Expected:     expectedRows(r.Expectations),
 		Situations:   r.Situations,
+		NotTested:    SummarizeOmissions(r.NotTested),
+		Omissions:    omissionRows(r.NotTested),
 		Why:          newWhyView(r),
 		Availability: newAvailability(r),
 		Replay:       clip(r.Replay, commandRunes),

@@ -65,7 +65,9 @@ type Report struct {
 	Expectations []checker.Verdict
 	// Situations says what the run has tested. It may be empty.
 	Situations []Situation
-	History    history.History
+	// NotTested says what it has not. It may be empty.
+	NotTested []Omission
+	History   history.History
 	// If History.Ops is only a sample, set All to iterate over every operation of the run, grouped by key.
 	// Otherwise leave it nil. The page draws History.Ops, but takes its counts and latencies from All.
 	//

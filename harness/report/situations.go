@@ -31,8 +31,8 @@ func (s Situation) Outcome() string {
 	}
 }
 
-// CountSituations returns for instance "9 of 10 situations". It counts only those without an obstacle, and returns "" if
-// there are none.
+// CountSituations returns for instance "9 of 10 situations". It returns "" if most of them could not be seen, because the
+// count would then say little about the run.
 func CountSituations(all []Situation) string {
 	seen, possible := 0, 0
 	for _, s := range all {
@@ -44,12 +44,8 @@ func CountSituations(all []Situation) string {
 		}
 	}
 
-	switch possible {
-	case 0:
+	if 2*possible <= len(all) {
 		return ""
-	case len(all):
-		return fmt.Sprintf("%d of %s", seen, textfmt.Count(possible, "situation"))
-	default:
-		return fmt.Sprintf("%d of %s", seen, textfmt.Count(possible, "visible situation"))
 	}
+	return fmt.Sprintf("%d of %s", seen, textfmt.Count(len(all), "situation"))
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"senkei/harness"
+	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
@@ -41,6 +42,9 @@ func logWarnings(t testing.TB, r harness.Result) {
 	}
 	for _, step := range textfmt.CountRepeats(r.Missed) {
 		t.Logf("The run skipped %s", textfmt.Escape(step))
+	}
+	if len(r.NotTested) > 0 {
+		t.Logf("%s", textfmt.Escape(report.SummarizeOmissions(r.NotTested)))
 	}
 	if r.Unwritten != "" {
 		t.Logf("The disk is full, so this verdict was not saved: %s", r.Unwritten)

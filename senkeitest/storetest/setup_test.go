@@ -46,7 +46,7 @@ func TestADescriptionIsBuiltAndRunsWithoutCAS(t *testing.T) {
 				Runtime: asked, Time: harness.Duration(time.Second), Seed: 1,
 			})
 			require.Empty(t, f.text)
-			require.Equal(t, 1, strings.Count(f.log, "does not say how to do it: cas"), f.log)
+			require.Equal(t, 1, strings.Count(f.log, "Not tested: cas"), f.log)
 			require.Subset(t, strings.Fields(r.Replay),
 				[]string{"--runtime=" + name, "--nodes=1", "--set=defect=none", goStore})
 		})

@@ -82,13 +82,14 @@ func TestAFollowerOfAnEvenClusterIsMadeToLead(t *testing.T) {
 func TestScenesWaitForASlowElection(t *testing.T) {
 	r := playProfile(t, nemesis.DefaultMix, 5, time.Minute, 6*time.Second)
 	require.Subset(t, seenSituations(r), []string{"deposed-leader-read", "leader-in-minority"})
-	require.Contains(t, fmt.Sprint(r.Warnings()), "a follower catches up from the log", "there was no time for that")
+	require.Regexp(t, `did not finish .*--time=\dm`, fmt.Sprint(r.NotTested))
 }
 
-func TestAKindOfFaultThatNeverHappenedIsAWarning(t *testing.T) {
-	r := playProfile(t, nemesis.DefaultMix, 5, 12*time.Second, 2*time.Second)
-	require.Len(t, r.Warnings(), 1)
-	require.Regexp(t, `^The run had no .*delay fault\. It finished . of . scenes`, r.Warnings()[0])
+func TestASceneSaysWhetherItReachedAFailover(t *testing.T) {
+	for electionTimeout, want := range map[time.Duration]string{250 * time.Millisecond: "restart", 8 * time.Second: "failover"} {
+		r := playProfile(t, "isolate-leader-reads", 3, 10*time.Second, electionTimeout)
+		require.Equal(t, want, r.NotTested[0].Name)
+	}
 }
 
 func TestASituationIsNotSeenWithoutItsFaults(t *testing.T) {

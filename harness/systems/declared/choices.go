@@ -1,11 +1,15 @@
 package declared
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml/ast"
+
+	"senkei/internal/harness/traits"
 )
 
 // These fields are read once for all seeds, so they cannot depend on a seed's choices. In particular, a process's package
@@ -79,4 +83,23 @@ func (d *Description) settleChoices(vars variables, fixed map[string]string) err
 
 	d.Choices = drawn
 	return nil
+}
+
+// logVariable matches the usual names of the settings that bound a replicated log.
+var logVariable = regexp.MustCompile(`(?i)snap|trail|entries|retain|keep|threshold|margin|log_?(size|len|max)|(compact|log)(_every)?$`)
+
+var _ traits.LogShortener = (*System)(nil)
+
+// ShortLog implements [traits.LogShortener] with the least of each variable's choices. A description does not say what
+// its variables mean, so their names must tell.
+func (s *System) ShortLog(set []string) (settings []string) {
+	byNumber := func(a, b Word) int { return cmp.Or(len(a.text)-len(b.text), cmp.Compare(a.text, b.text)) }
+	for _, c := range s.d.Choices {
+		name, least := c.Name.text, slices.MinFunc(c.Value, byNumber).text
+		isSet := slices.ContainsFunc(set, func(pair string) bool { return strings.HasPrefix(pair, name+"=") })
+		if logVariable.MatchString(name) && !isSet && !s.d.Lacks(name, least, s.o.Versions) {
+			settings = append(settings, name+"="+least)
+		}
+	}
+	return settings
 }

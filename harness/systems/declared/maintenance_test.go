@@ -148,3 +148,9 @@ func TestAVariableOfYourOwnBorrowsNoChoices(t *testing.T) {
 	require.Contains(t, read(t, "like: etcd").Choices.names(), "snapshot_count")
 	require.NotContains(t, read(t, "like: etcd\nvars: {snapshot_count: 7}").Choices.names(), "snapshot_count")
 }
+
+func TestAShortLogTakesTheLeastOfTheUnsetChoices(t *testing.T) {
+	s := &System{d: read(t, "like: etcd")}
+	require.Equal(t, []string{"snapshot_count=3", "catchup_entries=1"}, s.ShortLog(nil))
+	require.Equal(t, []string{"catchup_entries=1"}, s.ShortLog([]string{"snapshot_count=50"}))
+}

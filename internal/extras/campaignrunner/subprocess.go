@@ -33,7 +33,7 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 		result.Failures = signature.Run{}.Failures(result.Checks)
 	}
 	return matrix.Outcome{
-		Status: statuses[code], Reason: tally.Reason(result.Checks), Notes: tally.Notes(result.Checks, result.Warnings()),
+		Status: statuses[code], Reason: tally.Reason(result.Checks), Notes: tally.Notes(result.Checks, result.SearchWarnings()),
 		Violated: tally.ViolatedProperty(result.Checks), Starved: tally.OutcomeOf(result.Checks) == tally.Starved,
 		Operations: result.Counts.Total(), OK: result.Counts.OK, Faults: result.Faults, Lasted: result.Duration,
 		Failures: result.Failures,

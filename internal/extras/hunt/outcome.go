@@ -63,7 +63,7 @@ func (h *Hunt) count(run tally.Run, e example, isExample bool) tally.Outcome {
 		h.journalRuns++
 	}
 
-	notes := tally.Notes(e.result.Checks, e.result.Warnings())
+	notes := tally.Notes(e.result.Checks, e.result.SearchWarnings())
 	if run.Outcome == tally.Starved && len(e.result.Missed) > 0 {
 		notes = append(notes, "A fault was not applied: "+e.result.Missed[0])
 	}

@@ -66,7 +66,7 @@ func virtualResult(r *seedsearch.SeedRun) SeedResult {
 	if r.IsKept() {
 		result.Dir = string(r.Dir)
 	}
-	result.Notes = tally.Notes(r.Result.Checks, r.Result.Warnings())
+	result.Notes = tally.Notes(r.Result.Checks, r.Result.SearchWarnings())
 	result.Hash, _ = strconv.ParseUint(r.Digest, 16, 64) // a finished run has a digest
 	switch tally.OutcomeOf(r.Result.Checks) {
 	case tally.Passed:

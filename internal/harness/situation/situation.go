@@ -1,7 +1,7 @@
 // Package situation tells which of the situations that Raft has rules for arose during a run. A scene only aims at a
 // situation. Whether it hit is decided here, from the nodes' status, the clients' operations and the faults in force.
 //
-// Polls are samples, so a situation may pass unseen. The results say what was tested, and never decide a verdict.
+// Polls are samples, so a situation may pass unseen. The results say what was tested, and never decide a run's verdict.
 package situation
 
 import (
@@ -64,14 +64,15 @@ func (t *Tracker) obstacle(d definition) string {
 		return "the store does not report its logs and candidates"
 	case (d.name == deposedLeaderRead || d.name == newLeaderRead) && !t.HasReads:
 		return "the workload has no reads"
-	case d.name == deposedLeaderRead && t.AsksLeader:
-		return "the clients ask only the latest leader"
 	case d.name == repeatedCommand && !t.CanRepeat:
 		return "the clients have no sessions"
 	default:
 		return ""
 	}
 }
+
+// ReportsLogs reports whether the nodes' status describes their logs and snapshots.
+func (t *Tracker) ReportsLogs() bool { return t.reportsLogs }
 
 // Situations lists all situations, with what is known of each so far.
 func (t *Tracker) Situations() []report.Situation {

@@ -15,14 +15,14 @@ type Setup struct {
 	Nodes         []history.NodeID // those that can lead
 	ReportsLeader bool
 	HasReads      bool
-	AsksLeader    bool // clients send every operation to the leader
 	CanRepeat     bool // see [cluster.Repeater]
 }
 
 // Tracker looks for situations in the events of a run, which it must get in the order of their times.
 type Tracker struct {
 	Setup
-	seen map[name]time.Duration // when each was first seen
+	seen   map[name]time.Duration // when each was first seen
+	basics basicsTracker
 
 	// The effects of the faults in force.
 	hadFault bool // until then nothing counts, such as the rivals of the first election
@@ -61,7 +61,7 @@ type catchUp struct {
 // NewTracker returns a Tracker that has seen nothing.
 func NewTracker(s Setup) *Tracker {
 	return &Tracker{
-		Setup: s, seen: map[name]time.Duration{},
+		Setup: s, seen: map[name]time.Duration{}, basics: basicsTracker{missedWrites: map[history.NodeID]bool{}},
 		followers: map[history.NodeID]catchUp{}, snapshots: map[history.NodeID]uint64{},
 	}
 }
@@ -93,6 +93,8 @@ func (t *Tracker) SetFaults(inForce nemesis.Schedule, now time.Duration) {
 			stopped = append(stopped, d.Nodes...)
 		}
 	}
+
+	t.noteAbsence(inForce, now)
 
 	for _, n := range stopped {
 		t.snapshots[n] = 0 // the count begins anew with the process
@@ -161,6 +163,7 @@ func (t *Tracker) AddPoll(all []cluster.Status, now time.Duration) {
 	if t.leader.Term > before.Term {
 		t.noteElection(now)
 	}
+	t.noteWait(now)
 	t.answers = all
 	t.compareLogs(now)
 }
@@ -225,6 +228,10 @@ func (t *Tracker) hearsLeader(s cluster.Status) bool {
 
 // AddOp takes a completed operation, and whether its client has repeated it at a second node.
 func (t *Tracker) AddOp(op history.Op, wasRepeated bool) {
+	if !op.In.ReadOnly() {
+		t.noteUpdate(op)
+		t.noteWait(op.End)
+	}
 	if wasRepeated && op.Outcome == history.OK {
 		t.see(repeatedCommand, op.End)
 	}

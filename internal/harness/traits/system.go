@@ -13,6 +13,12 @@ const ProgramStartTimeout = time.Minute
 // VersionWarner is a system whose programs may ignore some of their settings, because of their versions.
 type VersionWarner interface{ VersionWarnings() []string }
 
+// LogShortener is a system whose settings may shorten its log, so that a follower soon needs a snapshot.
+type LogShortener interface {
+	// ShortLog returns such settings, except for the variables that are set already. Both lists hold NAME=VALUE.
+	ShortLog(set []string) []string
+}
+
 // FileGiver is a system that puts files, such as a configuration, into its nodes' data directories.
 type FileGiver interface{ GivenFiles() []string }
 

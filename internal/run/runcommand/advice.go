@@ -2,12 +2,14 @@ package runcommand
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/nemesis"
+	"senkei/internal/base/cmdline"
 )
 
 // This file says what to do after a run that found no violation.
@@ -52,21 +54,26 @@ func fallbackRemedy(checks checker.Verdict) string {
 	return "Look for the cause in the report and in the nodes' logs, then repeat the run."
 }
 
-// Untried names what the run of t on real nodes has left untested, such as "power cuts" or "3 of 20 scenes".
-func Untried(t harness.Test) []string {
-	var untried []string
-	for _, kind := range []struct{ name, plural string }{
-		{"partition", "partitions"}, {"power", "power cuts"}, {"crash", "crash points"},
-	} {
-		if !slices.Contains(t.Nemesis, kind.name) {
-			untried = append(untried, kind.plural)
+// CommandWith returns the user's command with the given flags in place of those that they contradict, and without its seed.
+func CommandWith(flags *pflag.FlagSet, changes []string) string {
+	nameOf := func(arg string) string {
+		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		return name
+	}
+
+	dropped := []string{"seed"}
+	for _, change := range changes {
+		switch name := nameOf(change); name {
+		case "set": // each sets another variable
+		case "profile":
+			dropped = append(dropped, name, "nemesis", "schedule")
+		default:
+			dropped = append(dropped, name)
 		}
 	}
 
-	scenes := nemesis.Scenes()
-	unplayed := slices.DeleteFunc(slices.Clone(scenes), func(m nemesis.Mix) bool { return slices.Contains(t.Played, m.Name) })
-	if len(unplayed) > 0 {
-		untried = append(untried, fmt.Sprintf("%d of %d scenes", len(unplayed), len(scenes)))
-	}
-	return append(untried, "other workloads")
+	kept := slices.DeleteFunc(Args(flags), func(arg string) bool {
+		return !flags.Changed(nameOf(arg)) || slices.Contains(dropped, nameOf(arg))
+	})
+	return cmdline.Senkei("run").Args(kept...).Args(changes...).String()
 }

@@ -39,7 +39,7 @@ type Plan struct {
 	Runtime  runtimes.Runtime
 	// RuntimeReason tells the user why that runtime was chosen.
 	RuntimeReason string
-	// Notes tell the user how the steps of the --schedule file were read, or which faults are left out.
+	// Notes tell the user how the steps of the --schedule file were read.
 	Notes []string
 }
 
@@ -93,14 +93,7 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 	if err != nil {
 		return nil, err
 	}
-	if t.Crash != harness.CrashStop && leavesSwapsUntested(schedule, offers) {
-		notes = append(notes, "Killed nodes keep their IP addresses in this run, although Docker may swap them. To test that, "+
-			"use senkei hunt, or the step {at: 5s, fault: restart, targets: all, addresses: swap}")
-	}
 
-	if d := sys.Description; d != nil && d.MajorityServes() && !t.MajorityServes {
-		notes = append(notes, "Without Senkei's clients, this run does not test the promise available")
-	}
 	o.Runtime = rt.Name
 	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
 }
@@ -126,13 +119,6 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 		w.Extras = []history.Func{history.CAS, history.Delete}
 		t.With = slices.DeleteFunc(sys.SupportedExtras(w), func(f history.Func) bool { return slices.Contains(t.Without, f) })
 	}
-}
-
-// leavesSwapsUntested reports whether s kills nodes that could return at other addresses, and never lets them.
-func leavesSwapsUntested(s nemesis.Schedule, offers cluster.Offers) bool {
-	needs := s.Needs()
-	canSwap := offers.Lacks(cluster.CanSwapAddresses) == nil
-	return canSwap && slices.Contains(needs, cluster.CanKill) && !slices.Contains(needs, cluster.CanSwapAddresses)
 }
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.
@@ -232,7 +218,7 @@ func (o *Options) planFaults(
 	t *harness.Test, kinds nemesis.Table, offers cluster.Offers,
 ) (s nemesis.Schedule, notes []string, err error) {
 	if o.ScheduleFile == "" {
-		notes = o.omitMissingPauses(t, offers)
+		o.omitMissingPauses(t, offers)
 		s, err := harness.Plan(*t, kinds, offers)
 		if err != nil {
 			if t.Profile != "" {
@@ -243,7 +229,7 @@ func (o *Options) planFaults(
 		if t.Profile != "" || len(t.Skip) > 0 || t.Crash == harness.CrashStop {
 			t.Nemesis = s.Kinds()
 		}
-		return s, notes, nil
+		return s, nil, nil
 	}
 
 	file, err := o.LoadSchedule()
@@ -255,17 +241,13 @@ func (o *Options) planFaults(
 	return s, notes, err
 }
 
-// omitMissingPauses takes pauses out of the default faults if the runtime lacks them, and returns a note that says so.
-// Every runtime that starts nodes can kill and partition them.
-func (o *Options) omitMissingPauses(t *harness.Test, offers cluster.Offers) (notes []string) {
+// omitMissingPauses takes pauses out of the default faults if the runtime lacks them. Every runtime that starts nodes can
+// kill and partition them.
+func (o *Options) omitMissingPauses(t *harness.Test, offers cluster.Offers) {
 	isDefault := t.Profile == nemesis.DefaultMix || (t.Profile == "" && o.hasDefaultNemesis)
-	why := offers.Lacks(cluster.CanPause)
-	if !isDefault || why == nil || !slices.Contains(t.Nemesis, "pause") {
-		return nil
+	if isDefault && offers.Lacks(cluster.CanPause) != nil {
+		t.Nemesis = slices.DeleteFunc(slices.Clone(t.Nemesis), func(kind string) bool { return kind == "pause" })
 	}
-
-	t.Nemesis = slices.DeleteFunc(slices.Clone(t.Nemesis), func(kind string) bool { return kind == "pause" })
-	return []string{"This run goes without pauses, because " + why.Error()}
 }
 
 // LoadSchedule returns the text of o.ScheduleFile, or nil if that is empty. Neither o nor its later copies read the file

@@ -27,10 +27,9 @@ func TestOnlyDefaultFaultsGoWithoutMissingPauses(t *testing.T) {
 	}
 
 	for _, profile := range []string{"", nemesis.DefaultMix} {
-		schedule, notes, err := plan(Options{hasDefaultNemesis: true}, profile)
+		schedule, _, err := plan(Options{hasDefaultNemesis: true}, profile)
 		require.NoError(t, err)
 		require.NotContains(t, schedule.Kinds(), "pause")
-		require.Equal(t, []string{"This run goes without pauses, because there are no cgroups"}, notes)
 	}
 
 	_, _, err := plan(Options{}, "")

@@ -128,6 +128,13 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 	for _, s := range c.Situations {
 		v.Add(RankVerbose, "  %s: %s", s.Summary, s.Outcome())
 	}
+
+	if len(c.NotTested) > 0 {
+		v.Add(RankList, "%s", report.SummarizeOmissions(c.NotTested))
+	}
+	for _, o := range c.NotTested {
+		v.Add(RankVerbose, "  %s: %s", o.Summary, textfmt.Abridge(o.Advice, NoteRunes))
+	}
 }
 
 // addExplanation adds the cause of a verdict, the faults around it, and its remedy. It reports whether it named a fault.

@@ -1,0 +1,65 @@
+package harness
+
+import (
+	"slices"
+
+	"senkei/harness/cluster"
+	"senkei/harness/report"
+	"senkei/history"
+	"senkei/internal/harness/traits"
+	"senkei/internal/harness/untested"
+	"senkei/nemesis"
+)
+
+// recordTested records what the run has tested and what it has not, and drops the kinds of fault that it did not get to.
+func (r *run) recordTested(p Parts) {
+	t, o := r.test, &r.outcome
+	o.Nemesis = r.injector.Tried(t.Nemesis)
+	o.Failover = r.situations.Basics().Failover
+	if t.mustRecover() && len(t.Nemesis) > 0 && !t.HasOnlyProgram() {
+		o.Situations = r.situations.Situations()
+	}
+
+	// The remedies suit neither a replay nor Maelstrom's programs, which have other flags and no description.
+	if !t.Verbatim && (t.mustRecover() || t.traits().InProcess) {
+		o.NotTested = r.listOmissions(p)
+	}
+}
+
+// listOmissions hands the run's settings and evidence to package untested.
+func (r *run) listOmissions(p Parts) []report.Omission {
+	t := r.test
+
+	// A remedy may use other faults than the run did. Only their names could make faultProfile fail.
+	anyFaults := t
+	anyFaults.Profile, anyFaults.Nemesis = "", nil
+	faults, _ := anyFaults.faultProfile(nemesis.Kinds().With(t.Defined...), p.Runtime.Offers(p.System))
+
+	ended := untested.Run{
+		Setup: r.situations.Setup, IsDescribed: t.isDescribed(), PromisesMajority: t.MajorityServes,
+		ComparesReplicas: t.Replicas || t.traits().ChecksInvariants, ReportsSnapshots: r.situations.ReportsLogs(),
+
+		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.Dialect > 0, CanTestMajority: t.canTestMajority(),
+
+		Basics: r.situations.Basics(), Applied: r.injector.Applied(), Played: r.outcome.Played,
+		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
+	}
+	if !t.HasOnlyProgram() {
+		ended.Clients = t.Clients
+		if p.Workload.Object == history.OnRegister && p.System != nil { // a runtime may need no system
+			ended.Functions = p.System.Functions(history.OnRegister)
+		}
+	}
+
+	for _, play := range t.Plays {
+		if !slices.Contains(ended.Scenes, play.Scene) {
+			ended.Scenes = append(ended.Scenes, play.Scene)
+		}
+	}
+	if shortener, err := cluster.SystemAs[traits.LogShortener](p.System); err == nil {
+		for _, setting := range shortener.ShortLog(t.Set) {
+			ended.ShortLog = append(ended.ShortLog, "--set="+setting)
+		}
+	}
+	return ended.List()
+}

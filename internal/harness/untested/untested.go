@@ -1,0 +1,235 @@
+// Package untested lists the things that a run did not test, each with a remedy. It goes by the evidence of the run, and
+// not by its plan: a partition that ends before the election is no failover. It never decides a verdict.
+package untested
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/report"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/situation"
+	"senkei/internal/harness/traits"
+	"senkei/nemesis"
+)
+
+// Run describes a run that has ended.
+type Run struct {
+	// The store.
+	situation.Setup
+	IsDescribed, PromisesMajority bool
+	ComparesReplicas              bool
+	ReportsSnapshots              bool
+	Functions                     []history.Func // those that it has for registers; nil under another workload
+	ShortLog                      []string       // the flags that would shorten its log, if any are known
+
+	// The settings.
+	Runtime     traits.Runtime
+	Faults      nemesis.Profile // with all kinds of fault
+	Profile     string
+	HasSchedule bool     // the user wrote the steps
+	Clients     int      // 0 if only a workload program sent requests
+	Scenes      []string // the planned ones, by their stored names
+	// CanTestMajority is set if [nemesis.AvailabilityScene] suits the store and the clients.
+	CanTestMajority bool
+
+	// The evidence.
+	situation.Basics
+	Applied    nemesis.Schedule
+	Played     []string
+	Succeeded  map[history.Func]bool
+	Snapshots  int // installed ones
+	Situations []report.Situation
+}
+
+// List returns the run's omissions, the gravest first. It leaves out those that the store's size or promise rules out.
+func (r Run) List() (all []report.Omission) {
+	add := func(name, summary string, remedy report.Remedy) {
+		all = append(all, report.Omission{Name: name, Summary: summary, Remedy: remedy})
+	}
+	isReplicated, mayRestart := len(r.Nodes) > 1, !r.Faults.CrashStop
+
+	// A user's own fault may have done anything.
+	doubt := ""
+	if slices.ContainsFunc(r.Applied.Definitions(), func(d nemesis.Definition) bool { return !d.Maintenance }) {
+		doubt = "perhaps "
+	}
+
+	// The basic faults.
+	if isReplicated && !r.Failover {
+		add("failover", r.describeFailover(), r.failoverRemedy())
+	}
+	if mayRestart && !r.restartedAll() {
+		add("restart", doubt+"restart of all nodes", r.sceneRemedy("kill-all-twice"))
+	}
+	if len(r.Faults.Nodes) > 1 && !r.had("partition", cluster.CanCutLinks) {
+		add("partitions", doubt+"partitions", r.sceneRemedy("isolate-leader-reads"))
+	}
+
+	// The followers' catching up.
+	if isReplicated && r.Snapshots == 0 {
+		add("snapshots", r.describeSnapshots(), r.snapshotRemedy())
+	}
+	if len(r.Nodes) >= 3 && !r.testedMajority() {
+		add("bare-majority", r.describeMajority(), r.majorityRemedy())
+	}
+
+	// A short run gains more from its remaining scenes than from further checks. After a minute, it is the reverse.
+	isShort := r.Faults.Duration < time.Minute
+	if isShort {
+		all = append(all, r.unplayedScenes()...)
+	}
+
+	// The checks and the requests.
+	if r.Succeeded[history.CAS] && !r.Refusal {
+		add("refusals", "refusals of cas", r.refusalRemedy())
+	}
+	if isReplicated && !r.ComparesReplicas {
+		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
+	}
+	if len(r.Functions) > 0 && !r.Succeeded[history.Delete] {
+		add("deletes", "deletes", r.deleteRemedy())
+	}
+
+	// Further faults.
+	if mayRestart && !r.had("power", cluster.CanCutPower) {
+		add("power-cuts", doubt+"power cuts", r.powerRemedy())
+	}
+	if r.obstacle(swapScene) == nil && !r.had("", cluster.CanSwapAddresses) {
+		add("addresses", "changed IP addresses", rerun("--profile="+swapScene))
+	}
+	if !r.had("pause", cluster.CanPause) {
+		add("pauses", doubt+"pauses", r.sceneRemedy("pause-leader-reads"))
+	}
+	if isReplicated && !r.had("delay", cluster.CanDelay) {
+		add("delays", doubt+"delays", r.sceneRemedy("delay-all-kill-leader"))
+	}
+
+	// The rest of the default run.
+	if !isShort {
+		all = append(all, r.unplayedScenes()...)
+	}
+	if missed := r.missedSituations(); missed > 0 {
+		add("situations", textfmt.Count(missed, "Raft situation"), r.defaultRunRemedy(advise("Try other seeds, or `senkei hunt`.")))
+	}
+	return all
+}
+
+// had reports whether the run had a fault of the given kind, or another that uses the capability.
+func (r Run) had(kind string, can cluster.Capability) bool {
+	return slices.Contains(r.Applied.Kinds(), kind) || slices.Contains(r.Applied.Needs(), can)
+}
+
+// restartedAll reports whether all nodes were down at one time.
+func (r Run) restartedAll() bool {
+	stops := slices.DeleteFunc(slices.Clone(r.Applied), func(s nemesis.Step) bool {
+		if restart, ok := s.Fault.(nemesis.Restart); ok {
+			return restart.Order == nemesis.Rolling && len(r.Nodes) > 1
+		}
+		return s.Fault.Kind() != "kill" && !slices.Contains(s.Fault.Needs(), cluster.CanKill)
+	})
+
+	return slices.ContainsFunc(stops, func(last nemesis.Step) bool {
+		up := slices.Clone(r.Nodes)
+		for _, s := range stops {
+			if s.At <= last.At && last.At <= s.At+s.For {
+				up = slices.DeleteFunc(up, func(n history.NodeID) bool { return slices.Contains(s.Fault.Damage().Nodes, n) })
+			}
+		}
+		return len(up) == 0
+	})
+}
+
+// testedMajority reports whether a bare majority has served, or was given its time to. A follower that never catches up
+// shows only if the majority needs it.
+func (r Run) testedMajority() bool {
+	if r.Faults.CrashStop {
+		return r.BareMajority
+	}
+	return r.NeededReturnedNode || r.CanTestMajority && slices.Contains(r.Played, nemesis.AvailabilityScene)
+}
+
+func (r Run) describeMajority() string {
+	switch {
+	case r.PromisesMajority && r.IsDescribed:
+		return `the promise "available"`
+	case r.BareMajority:
+		return "bare majority after a rejoin"
+	}
+	return "bare majority"
+}
+
+// describeFailover allows for a failover that was too quick to show, in a store that names no leader.
+func (r Run) describeFailover() string {
+	if !r.ReportsLeader && len(r.Applied) > 0 && r.LongestWait < waitMin {
+		return "perhaps failover"
+	}
+	return "failover"
+}
+
+// describeSnapshots allows for a snapshot that the store did not report.
+func (r Run) describeSnapshots() string {
+	mayHaveLagged := r.MissedWrites || r.Clients == 0 && len(r.Applied) > 0
+	if !r.ReportsSnapshots && mayHaveLagged && len(r.ShortLog) == 0 {
+		return "perhaps snapshots"
+	}
+	return "snapshots"
+}
+
+// unplayedScenes returns the omission of the scenes that were planned but not finished, if there are any.
+func (r Run) unplayedScenes() []report.Omission {
+	unplayed := r.unplayed()
+	if len(unplayed) == 0 || r.Profile == nemesis.MixedProfile {
+		return nil
+	}
+
+	summary := fmt.Sprintf("%d of %d scenes", len(unplayed), len(r.Scenes))
+	if len(r.Scenes) == 1 {
+		summary = "the whole scene"
+	}
+	return []report.Omission{{Name: "scenes", Summary: summary, Remedy: r.unplayedRemedy(unplayed)}}
+}
+
+// unplayed returns the printed names of the planned scenes that were never played to their end.
+func (r Run) unplayed() (names []string) {
+	for _, scene := range r.Scenes {
+		if !slices.Contains(r.Played, scene) {
+			names = append(names, nemesis.SceneName(scene))
+		}
+	}
+	return names
+}
+
+func (r Run) missedSituations() (count int) {
+	for _, s := range r.Situations {
+		if !s.Seen && s.Obstacle == "" {
+			count++
+		}
+	}
+	return count
+}
+
+const operationsName = "operations"
+
+// Operations returns the omission of the workload's operations that the store lacks, if there are any.
+func Operations(lacking []history.Func) []report.Omission {
+	if len(lacking) == 0 {
+		return nil
+	}
+	names := textfmt.Enumerate(lacking)
+	return []report.Omission{{Name: operationsName, Summary: names, Remedy: describeOperation(names)}}
+}
+
+// SearchNotes returns a note on each omission that all runs of a search share. The runs make up for each other's
+// remaining omissions.
+func SearchNotes(all []report.Omission) (notes []string) {
+	for _, o := range all {
+		if o.Name == operationsName {
+			notes = append(notes, fmt.Sprintf("Not tested: %s. %s", o.Summary, o.Advice))
+		}
+	}
+	return notes
+}

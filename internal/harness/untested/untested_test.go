@@ -1,0 +1,111 @@
+package untested
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/harness/report"
+	"senkei/history"
+	"senkei/internal/harness/situation"
+	"senkei/nemesis"
+)
+
+// wholeRun returns a default run that has tested everything. Its first fault stops all nodes.
+func wholeRun() Run {
+	nodes := []history.NodeID{"n1", "n2", "n3"}
+	return Run{
+		Setup: situation.Setup{Nodes: nodes, ReportsLeader: true}, IsDescribed: true, ComparesReplicas: true,
+		Functions: []history.Func{history.CAS, history.Delete},
+
+		Faults:  nemesis.Profile{Nodes: nodes, Kinds: nemesis.Kinds(), Duration: time.Minute, Skip: nemesis.Skip{swapScene}},
+		Profile: nemesis.DefaultMix, Clients: 10, CanTestMajority: true, Scenes: []string{"a", "b"},
+
+		Basics: situation.Basics{Failover: true, MissedWrites: true, BareMajority: true, NeededReturnedNode: true, Refusal: true},
+		Applied: nemesis.Schedule{
+			{Fault: nemesis.Kill{Targets: nemesis.Targets{Names: nodes}}},
+			{Fault: nemesis.Power{}}, {Fault: nemesis.Partition{}}, {Fault: nemesis.Pause{}}, {Fault: nemesis.Delay{}},
+		},
+		Played: []string{"a", "b"}, Snapshots: 1, Succeeded: map[history.Func]bool{history.CAS: true, history.Delete: true},
+	}
+}
+
+func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
+	require.Empty(t, wholeRun().List())
+
+	for name, c := range map[string]struct {
+		change          func(r *Run)
+		summary, advice string
+	}{
+		"short faults":    {func(r *Run) { r.Failover, r.LongestWait = false, 3*time.Second }, "failover", "`times.hold`"},
+		"short steps":     {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule = false, time.Second, true }, "failover", "`for`"},
+		"a spared leader": {func(r *Run) { r.Failover, r.Profile = false, "" }, "failover", "--profile=default"},
+		"an unknown one":  {func(r *Run) { r.Failover, r.ReportsLeader = false, false }, "perhaps failover", "`leader`"},
+		"few clients":     {func(r *Run) { r.Failover, r.Clients = false, 1 }, "failover", "--clients=6"},
+		"a short run":     {func(r *Run) { r.Applied, r.Faults.Duration = r.Applied[1:], time.Second }, "restart of all nodes", "--time=1m"},
+		"skipped kills":   {func(r *Run) { r.Applied, r.Faults.Skip = r.Applied[1:], nemesis.Skip{"kill"} }, "restart of all nodes", "--skip"},
+		"endpoints":       {func(r *Run) { r.Applied, r.Runtime.External = r.Applied[:4], true }, "delays", "`faults`"},
+		"a promise": {
+			func(r *Run) { r.NeededReturnedNode, r.PromisesMajority = false, true }, `the promise "available"`, nemesis.AvailabilityScene,
+		},
+		"unset choices":    {func(r *Run) { r.Snapshots, r.ShortLog = 0, []string{"--set=snap=20"} }, "snapshots", "--set=snap=20"},
+		"unseen snapshots": {func(r *Run) { r.Snapshots = 0 }, "perhaps snapshots", "cannot see"},
+		"no replicas":      {func(r *Run) { r.ComparesReplicas = false }, "replicas", "`replicas`"},
+		"failed conflicts": {func(r *Run) { r.Refusal, r.FailedCAS = false, true }, "refusals of cas", "`refused`"},
+		"unused deletes":   {func(r *Run) { r.Succeeded = nil }, "deletes", "--workload delete"},
+		"slow scenes":      {func(r *Run) { r.Played = r.Played[:1] }, "1 of 2 scenes", "--time=3m"},
+	} {
+		r := wholeRun()
+		c.change(&r)
+		all := r.List()
+		require.Equal(t, "Not tested: "+c.summary, report.SummarizeOmissions(all), name)
+		require.Contains(t, all[0].Advice, c.advice, name)
+	}
+}
+
+func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
+	for _, basics := range []situation.Basics{{LongestWait: 15 * time.Second}, {Failover: true, LongestOutage: 50 * time.Second}} {
+		r := wholeRun()
+		r.Basics, r.Played = basics, nil
+		for _, o := range r.List() {
+			require.Empty(t, o.Flags, o.Name)
+		}
+	}
+}
+
+func TestTheSizeAndThePromiseRuleOutOmissions(t *testing.T) {
+	single := wholeRun()
+	single.Nodes, single.Faults.Nodes = single.Nodes[:1], single.Nodes[:1]
+	single.Basics, single.Snapshots, single.ComparesReplicas = situation.Basics{Refusal: true}, 0, false
+	require.Empty(t, single.List())
+
+	crashStop := wholeRun()
+	crashStop.Faults.CrashStop, crashStop.Applied, crashStop.NeededReturnedNode = true, crashStop.Applied[2:], false
+	require.Empty(t, crashStop.List())
+}
+
+func TestARestartOfAllNodesHasThemDownAtOnce(t *testing.T) {
+	r := wholeRun()
+	for order, want := range map[nemesis.Order]bool{nemesis.Together: true, nemesis.Rolling: false} {
+		r.Applied = nemesis.Schedule{{Fault: nemesis.Restart{Targets: nemesis.Targets{Names: r.Nodes}, Order: order}}}
+		require.Equal(t, want, r.restartedAll(), order)
+	}
+	for at, want := range map[time.Duration]bool{time.Second: true, 3 * time.Second: false} {
+		r.Applied = nemesis.Schedule{
+			{For: 2 * time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: r.Nodes[:1]}}},
+			{At: at, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: r.Nodes[1:]}}},
+		}
+		require.Equal(t, want, r.restartedAll(), at)
+	}
+}
+
+func TestManyOmissionsTakeOneLineAndStayOutOfSearches(t *testing.T) {
+	r := wholeRun()
+	r.Basics, r.Applied, r.Snapshots = situation.Basics{}, nil, 0
+	all := append(Operations([]history.Func{history.CAS}), r.List()...)
+
+	require.Equal(t, "Not tested: cas, failover, restart of all nodes, partitions, snapshots, bare majority and 4 more",
+		report.SummarizeOmissions(all))
+	require.Len(t, SearchNotes(all), 1)
+}
