@@ -24,6 +24,8 @@ type Replays struct {
 	// Fired says how often each step took effect in the Tries. For example, "1.1=10 1.2=7" says that step 1 did so ten
 	// times, and its second repetition seven times. Earlier releases left it empty.
 	Fired string `json:"fired,omitempty"`
+	// Failovers counts the Tries that had a failover. Earlier releases left it 0.
+	Failovers int `json:"failovers,omitempty"`
 	// Build identifies the store on which all of them ran, and LastSeed is the highest of their seeds. Both may be unset.
 	Build    string `json:"build,omitempty"`
 	LastSeed uint64 `json:"last_seed,omitempty"`

@@ -55,6 +55,19 @@ func TestEveryStepThatFiredMustFireAgain(t *testing.T) {
 	}
 }
 
+func TestFaultsThatNoLongerDeposeTheLeaderConfirmNothing(t *testing.T) {
+	withFailover := func(o outcome) outcome {
+		o.Edit = func(r *experiment.Run) { r.Result.Failover = true }
+		return o
+	}
+	before := run(t, Trial{IsFailingBuild: true}, Limits{}, withFailover(same)).Before
+
+	require.Equal(t, checker.Valid, run(t, Trial{Before: before}, Limits{}, withFailover(pass)).Verdict().Status)
+	v := run(t, Trial{Before: before}, Limits{}, pass).Verdict()
+	require.Equal(t, checker.Unknown, v.Status)
+	require.Contains(t, v.Reason, "failover")
+}
+
 // trialInFunction returns a trial whose step waits for operation 3 of a function. On the trial's build, the function
 // has so many operations, and a fault at the fatal one fails on every other seed.
 func trialInFunction(operations, fatal int) Trial {

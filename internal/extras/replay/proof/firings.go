@@ -106,11 +106,11 @@ func (r *Result) missingFiring() (firing, int) {
 	return firing{}, 0
 }
 
-// missingStep returns a sentence on [Result.missingFiring], or "".
+// missingStep returns a sentence on [Result.missingFiring] or [Result.missingFailovers], or "".
 func (r *Result) missingStep() string {
 	k, needed := r.missingFiring()
 	if needed == 0 {
-		return ""
+		return r.missingFailovers()
 	}
 
 	name := describeStep(r.faults, k.step-1)
@@ -118,6 +118,23 @@ func (r *Result) missingStep() string {
 		name = fmt.Sprintf("repetition %d of %s", k.repetition, name)
 	}
 	return fmt.Sprintf("A confirmation takes %s of %s, but the passes had %d.", textfmt.Count(needed, "firing"), name, r.fired[k])
+}
+
+// missingFailovers returns a sentence if the faults no longer depose the leader, as after a change to a longer election
+// timeout, and otherwise "". Elections vary more than firings do, so half of the baseline's share is enough.
+//
+// The finer situations are not compared, because a real fix may prevent them.
+func (r *Result) missingFailovers() string {
+	if !r.isComparison() {
+		return ""
+	}
+
+	needed := r.Before.Failovers * r.PassesNeeded() / max(1, 2*r.Before.Tries)
+	if r.Now.Failovers >= needed {
+		return ""
+	}
+	return fmt.Sprintf("A confirmation takes %s, but the passes had %d. If elections have become slower, make the faults longer.",
+		textfmt.Count(needed, "failover"), r.Now.Failovers)
 }
 
 // describeStep names the step with the index i, as in "the scenario's step 3 (kill all, at 2s)".

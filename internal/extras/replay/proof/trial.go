@@ -228,6 +228,9 @@ func (p *player) count(ctx context.Context, run *experiment.Run) error {
 	try.addTo(&p.result.Now)
 	if try.CameBack || try.Outcome == tally.Passed {
 		p.result.fired.add(p.Spec.Faults, run.Result.Fired)
+		if run.Result.Failover {
+			p.result.Now.Failovers++
+		}
 	}
 	return err
 }
@@ -297,6 +300,7 @@ func (t Trial) newBaseline(now harness.Replays, first uint64) harness.Replays {
 		now.Fired = fired.String()
 		now.Tries += t.Before.Tries
 		now.Found += t.Before.Found
+		now.Failovers += t.Before.Failovers
 		now.Starved += t.Before.Starved
 		now.Other += t.Before.Other
 		now.Undecided += t.Before.Undecided
