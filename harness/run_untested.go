@@ -45,10 +45,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
 	}
 	if !t.HasOnlyProgram() {
-		ended.Clients = t.Clients
-		if p.Workload.Object == history.OnRegister && p.System != nil { // a runtime may need no system
-			ended.Functions = p.System.Functions(history.OnRegister)
-		}
+		ended.Clients, ended.UsesRegisters = t.Clients, p.Workload.Object == history.OnRegister
 	}
 
 	for _, play := range t.Plays {

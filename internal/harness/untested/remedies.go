@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"senkei/harness/report"
-	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
@@ -43,10 +42,6 @@ func rerun(flags ...string) report.Remedy {
 // edit returns the remedy of changing the description.
 func (r Run) edit(advice string) report.Remedy {
 	return report.Remedy{Advice: advice, Recommended: r.IsDescribed}
-}
-
-func describeOperation(name string) report.Remedy {
-	return advise("If the store has %s, add that to the description.", name)
 }
 
 // obstacle returns the reason why the run's cluster cannot have the scene, or nil if it can.
@@ -186,13 +181,6 @@ func (r Run) refusalRemedy() report.Remedy {
 		return r.edit("Describe a conflict of cas as `refused`, with its `value`: a `fail` is not checked.")
 	}
 	return advise("No compare-and-set found another value. Use more --clients, or fewer --keys.")
-}
-
-func (r Run) deleteRemedy() report.Remedy {
-	if !slices.Contains(r.Functions, history.Delete) {
-		return describeOperation("delete")
-	}
-	return advise("Run with `--workload delete`.") // not every promise can be checked with deletes
 }
 
 func (r Run) powerRemedy() report.Remedy {

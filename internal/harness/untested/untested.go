@@ -23,16 +23,16 @@ type Run struct {
 	IsDescribed, PromisesMajority bool
 	ComparesReplicas              bool
 	ReportsSnapshots              bool
-	Functions                     []history.Func // those that it has for registers; nil under another workload
-	ShortLog                      []string       // the flags that would shorten its log, if any are known
+	ShortLog                      []string // the flags that would shorten its log, if any are known
 
 	// The settings.
-	Runtime     traits.Runtime
-	Faults      nemesis.Profile // with all kinds of fault
-	Profile     string
-	HasSchedule bool     // the user wrote the steps
-	Clients     int      // 0 if only a workload program sent requests
-	Scenes      []string // the planned ones, by their stored names
+	Runtime       traits.Runtime
+	Faults        nemesis.Profile // with all kinds of fault
+	Profile       string
+	HasSchedule   bool // the user wrote the steps
+	Clients       int  // 0 if only a workload program sent requests
+	UsesRegisters bool
+	Scenes        []string // the planned ones, by their stored names
 	// CanTestMajority is set if [nemesis.AvailabilityScene] suits the store and the clients.
 	CanTestMajority bool
 
@@ -90,8 +90,8 @@ func (r Run) List() (all []report.Omission) {
 	if isReplicated && !r.ComparesReplicas {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
-	if len(r.Functions) > 0 && !r.Succeeded[history.Delete] {
-		add("deletes", "deletes", r.deleteRemedy())
+	if r.UsesRegisters && !r.Succeeded[history.Delete] {
+		add("deletes", "deletes", advise("Run with `--workload delete`. A description needs the operation `delete` for that."))
 	}
 
 	// Further faults.
@@ -220,7 +220,8 @@ func Operations(lacking []history.Func) []report.Omission {
 		return nil
 	}
 	names := textfmt.Enumerate(lacking)
-	return []report.Omission{{Name: operationsName, Summary: names, Remedy: describeOperation(names)}}
+	remedy := advise("If the store has %s, add that to the description.", names)
+	return []report.Omission{{Name: operationsName, Summary: names, Remedy: remedy}}
 }
 
 // SearchNotes returns a note on each omission that all runs of a search share. The runs make up for each other's

@@ -17,7 +17,7 @@ func wholeRun() Run {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
 	return Run{
 		Setup: situation.Setup{Nodes: nodes, ReportsLeader: true}, IsDescribed: true, ComparesReplicas: true,
-		Functions: []history.Func{history.CAS, history.Delete},
+		UsesRegisters: true,
 
 		Faults:  nemesis.Profile{Nodes: nodes, Kinds: nemesis.Kinds(), Duration: time.Minute, Skip: nemesis.Skip{swapScene}},
 		Profile: nemesis.DefaultMix, Clients: 10, CanTestMajority: true, Scenes: []string{"a", "b"},
