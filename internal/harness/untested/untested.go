@@ -20,10 +20,11 @@ import (
 type Run struct {
 	// The store.
 	situation.Setup
-	IsDescribed, PromisesMajority bool
-	ComparesReplicas              bool
-	ReportsSnapshots              bool
-	ShortLog                      []string // the flags that would shorten its log, if any are known
+	IsDescribed      bool
+	PromisesMajority bool // in its description
+	ComparesReplicas bool
+	ReportsSnapshots bool
+	ShortLog         []string // the flags that would shorten its log, if any are known
 
 	// The settings.
 	Runtime       traits.Runtime
@@ -62,6 +63,10 @@ func (r Run) List() (all []report.Omission) {
 	if isReplicated && !r.Failover {
 		add("failover", r.describeFailover(), r.failoverRemedy())
 	}
+	lacksMajority := len(r.Nodes) >= 3 && !r.testedMajority()
+	if lacksMajority && r.PromisesMajority {
+		add("bare-majority", `the promise "available"`, r.majorityRemedy())
+	}
 	if mayRestart && !r.restartedAll() {
 		add("restart", doubt+"restart of all nodes", r.sceneRemedy("kill-all-twice"))
 	}
@@ -73,7 +78,7 @@ func (r Run) List() (all []report.Omission) {
 	if isReplicated && r.Snapshots == 0 {
 		add("snapshots", r.describeSnapshots(), r.snapshotRemedy())
 	}
-	if len(r.Nodes) >= 3 && !r.testedMajority() {
+	if lacksMajority && !r.PromisesMajority {
 		add("bare-majority", r.describeMajority(), r.majorityRemedy())
 	}
 
@@ -146,17 +151,19 @@ func (r Run) restartedAll() bool {
 // testedMajority reports whether a bare majority has served, or was given its time to. A follower that never catches up
 // shows only if the majority needs it.
 func (r Run) testedMajority() bool {
-	if r.Faults.CrashStop {
+	switch {
+	case r.CanTestMajority && slices.Contains(r.Played, nemesis.AvailabilityScene):
+		return true
+	case r.PromisesMajority && !r.Failover: // the promise covers the loss of the leader too
+		return false
+	case r.Faults.CrashStop:
 		return r.BareMajority
 	}
-	return r.NeededReturnedNode || r.CanTestMajority && slices.Contains(r.Played, nemesis.AvailabilityScene)
+	return r.NeededReturnedNode
 }
 
 func (r Run) describeMajority() string {
-	switch {
-	case r.PromisesMajority && r.IsDescribed:
-		return `the promise "available"`
-	case r.BareMajority:
+	if r.BareMajority {
 		return "bare majority after a rejoin"
 	}
 	return "bare majority"

@@ -64,6 +64,15 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 	}
 }
 
+func TestThePromiseAvailableNeedsAFailover(t *testing.T) {
+	r := wholeRun()
+	r.PromisesMajority = true
+	require.Empty(t, r.List())
+
+	r.Failover = false
+	require.Equal(t, `Not tested: failover, the promise "available"`, report.SummarizeOmissions(r.List()))
+}
+
 func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
 	for _, basics := range []situation.Basics{{LongestWait: 15 * time.Second}, {Failover: true, LongestOutage: 50 * time.Second}} {
 		r := wholeRun()
