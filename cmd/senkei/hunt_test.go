@@ -69,7 +69,7 @@ func TestARunNamesItsCrashPoint(t *testing.T) {
 	require.NoError(t, os.WriteFile(schedule, []byte(step), 0o644))
 	code, stdout, stderr := senkei(append(flags, "run", "--schedule", schedule, "--time", "4s", "--rate", "50", "--verbose")...)
 	require.Zero(t, code, stdout+stderr)
-	require.Contains(t, stdout, "Try more:  senkei hunt")
+	require.Contains(t, stdout, "Not tested: ")
 	applied, err := os.ReadFile(filepath.Join(flags[len(flags)-1], "latest", "schedule.yaml"))
 	require.NoError(t, err)
 	require.Contains(t, string(applied), "n2 crashed after renaming CURRENT.new and before syncing data")

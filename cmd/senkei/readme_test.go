@@ -51,7 +51,8 @@ var shapeMasks = []struct {
 }{
 	{regexp.MustCompile(`[^ ]+/report\.html`), "RUN/report.html"},
 	{regexp.MustCompile(`replay [^ ]+`), "replay RUN"},
-	{regexp.MustCompile(`--runtime \w+`), "--runtime NAME"},
+	{regexp.MustCompile(`senkei (hunt|run) .*`), "COMMAND"},
+	{regexp.MustCompile(`Not tested: .*`), "Not tested: LIST"},
 	{regexp.MustCompile(`Faults: \d+ \w+(, \d+ \w+)*`), "Faults: COUNTS"},
 	{regexp.MustCompile(`\b[kn]\d+(, [kn]\d+)*`), "NAMES"},
 	{regexp.MustCompile(`[\d.]+ [mµ]?s\b`), "TIME"},

@@ -16,6 +16,7 @@ import (
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/traits"
+	"senkei/internal/harness/untested"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
@@ -108,12 +109,16 @@ func (p runPrinter) Finished(int64) { p.meter.Finish() }
 // nextTest returns the one change that would test most after the valid run of t, as a command or as a sentence. That is
 // the recommended remedy of the gravest omission, or else a search.
 func nextTest(cmd *cobra.Command, t harness.Test) string {
-	// Each seed of the profile mixed has only a few kinds of fault, and leaves the rest to the others.
+	// A seed of the profile mixed leaves most kinds of fault to the other seeds. A simulated schedule also gains most from
+	// more seeds, unless its faults are too short for any of them.
 	runtime := traits.Of(t.Runtime)
-	isOneOfMany := runtime.VirtualClock && t.Profile == nemesis.MixedProfile
+	hasSchedule := cmd.Flags().Changed("schedule")
+	isOneOfMany := runtime.SimulatesPrograms() && (hasSchedule || t.Profile == nemesis.MixedProfile)
+
 	for _, o := range t.NotTested {
+		isTooShort := hasSchedule && o.Name == untested.Failover && len(o.Flags) == 0
 		switch {
-		case !o.Recommended || isOneOfMany:
+		case !o.Recommended || isOneOfMany && !isTooShort:
 		case len(o.Flags) > 0:
 			return runcommand.CommandWith(cmd.Flags(), o.Flags)
 		default:

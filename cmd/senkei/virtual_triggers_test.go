@@ -66,7 +66,7 @@ func TestAStepChangesNothingBeforeItWaits(t *testing.T) {
 func TestTheHintToASweepKeepsTheSchedule(t *testing.T) {
 	schedule := writeTempFile(t, "- {at: 1s, for: 200ms, fault: kill}\n")
 	out := newSimulator(t).run(0, "run", guideStore, "--runtime=sim", "--seed=1", "--time=6s", "--schedule", schedule, "--verbose")
-	require.Regexp(t, "To try a hundred: +senkei sim .* --schedule=", out)
+	require.Regexp(t, "Try more: +senkei sim .* --schedule=", out)
 }
 
 func TestASweepNamesALogLineThatNeverCame(t *testing.T) {

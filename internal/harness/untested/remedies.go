@@ -126,7 +126,9 @@ func (r Run) failoverRemedy() report.Remedy {
 
 	// The default scenes wait for a takeover, but only for a share of the run.
 	wholeRun := r.sceneRemedy("isolate-leader-reads")
-	isShortDefault := r.Profile == nemesis.DefaultMix && r.Faults.Duration < time.Minute
+	isDefault := r.Profile == nemesis.DefaultMix
+	isShortDefault := isDefault && r.Faults.Duration < time.Minute
+	isBestRun := isDefault && !isShortDefault || !wholeRun.Recommended
 
 	// They also give up before the time to recover is over.
 	times := "`times.hold`"
@@ -141,7 +143,7 @@ func (r Run) failoverRemedy() report.Remedy {
 		return advise("%s. If the store does fail over, raise %s in the description.", tooShort, times)
 	case hitLeader && r.IsDescribed && !isShortDefault:
 		return r.edit(tooShort + ": raise " + times + " in the description.")
-	case !r.ReportsLeader && !wholeRun.Recommended && len(r.Applied) > 0:
+	case !r.ReportsLeader && isBestRun && len(r.Applied) > 0:
 		return r.edit("If the store has a leader, add `leader` to the description.")
 	}
 	return wholeRun

@@ -46,6 +46,9 @@ type Run struct {
 	Situations []report.Situation
 }
 
+// Failover is the name of the omission of a failover.
+const Failover = "failover"
+
 // List returns the run's omissions, the gravest first. It leaves out those that the store's size or promise rules out.
 func (r Run) List() (all []report.Omission) {
 	add := func(name, summary string, remedy report.Remedy) {
@@ -61,7 +64,7 @@ func (r Run) List() (all []report.Omission) {
 
 	// The basic faults.
 	if isReplicated && !r.Failover {
-		add("failover", r.describeFailover(), r.failoverRemedy())
+		add(Failover, r.describeFailover(), r.failoverRemedy())
 	}
 	lacksMajority := len(r.Nodes) >= 3 && !r.testedMajority()
 	if lacksMajority && r.PromisesMajority {

@@ -73,6 +73,12 @@ func TestThePromiseAvailableNeedsAFailover(t *testing.T) {
 	require.Equal(t, `Not tested: failover, the promise "available"`, report.SummarizeOmissions(r.List()))
 }
 
+func TestMoreTimeDoesNotRevealAnUnreportedLeader(t *testing.T) {
+	r := wholeRun()
+	r.Failover, r.ReportsLeader, r.Played = false, false, nil
+	require.Contains(t, r.List()[0].Advice, "`leader`")
+}
+
 func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
 	for _, basics := range []situation.Basics{{LongestWait: 15 * time.Second}, {Failover: true, LongestOutage: 50 * time.Second}} {
 		r := wholeRun()
