@@ -10,7 +10,7 @@ import (
 )
 
 // This file holds the request generators that the workloads share. A run has a main phase of random requests,
-// and may end with a phase of final reads.
+// and ends with a few requests to each node.
 //
 // The requests depend on the timing of real processes, so a seed repeats only a run's faults, and not its
 // requests. It is therefore fine to change the order in which this code draws random numbers.
@@ -59,16 +59,22 @@ func (s *staggered) Done(op history.Op) { s.source.done(op) }
 
 // phases builds the two phases of a workload. The main phase takes its requests from s. The final phase waits
 // for o.Settle, so that the replicas can converge, and then runs the given generator once. If that generator
-// is nil, the final phase does nothing.
+// is nil, each node gets a few more requests from s at once. A node that restarted late would otherwise never be asked.
 func (o Options) phases(s source, final workloads.Generator) workloads.Phases {
+	switch {
+	case final != nil:
+		final = &delayed{Generator: final, wait: o.Settle}
+	case o.Rate == 0:
+		final = workloads.FinalReads(nil)
+	default:
+		final = newFinalRequests(s, o.Nodes, finalRequestsPerNode*len(o.Nodes))
+	}
+
 	return workloads.Phases{
 		Main: &staggered{source: s, rate: o.Rate},
 		Final: func() workloads.Generator {
-			if final == nil {
-				return workloads.FinalReads(nil)
-			}
-			g := &delayed{Generator: final, wait: o.Settle}
-			final = nil // run it only once: it reads all nodes, but Final is called for each node
+			g := final
+			final = workloads.FinalReads(nil) // run it only once: it asks all nodes, but Final is called for each node
 			return g
 		},
 	}
@@ -100,26 +106,37 @@ func clientFor(free []workloads.Client, node history.NodeID) workloads.Client {
 	return c
 }
 
-// finalAttemptsMax is how many final reads may fail on one node before the run stops trying that node.
-const finalAttemptsMax = 3
+const (
+	// finalAttemptsMax is how many final requests may fail on one node before the run stops trying that node.
+	finalAttemptsMax = 3
+	// finalRequestsPerNode applies to the workloads that have no final reads.
+	finalRequestsPerNode = 3
+)
 
-// finalReads generates the reads that end a run, spread evenly over the nodes. There are max(nodes, clients)
-// reads in all. A read that fails is retried; see finalAttemptsMax.
-type finalReads struct {
+// finalRequests generates the requests that end a run, spread evenly over the nodes. One that fails is followed by
+// another; see finalAttemptsMax.
+type finalRequests struct {
+	source   source
 	waiting  []history.NodeID
 	open     int
 	failures map[history.NodeID]int
 }
 
-func newFinalReads(nodes []history.NodeID, clients int) *finalReads {
-	f := &finalReads{failures: map[history.NodeID]int{}}
-	for i := range max(len(nodes), clients) {
+// newFinalReads returns a generator of max(nodes, clients) reads.
+func newFinalReads(nodes []history.NodeID, clients int) *finalRequests {
+	read := sourceFunc(func(*rand.Rand) history.Input { return history.Input{F: history.Read} })
+	return newFinalRequests(read, nodes, max(len(nodes), clients))
+}
+
+func newFinalRequests(s source, nodes []history.NodeID, count int) *finalRequests {
+	f := &finalRequests{source: s, failures: map[history.NodeID]int{}}
+	for i := range count {
 		f.waiting = append(f.waiting, nodes[i%len(nodes)])
 	}
 	return f
 }
 
-func (f *finalReads) Next(v workloads.View) workloads.Next {
+func (f *finalRequests) Next(v workloads.View) workloads.Next {
 	switch {
 	case len(f.waiting) == 0 && f.open == 0:
 		return workloads.Next{Status: workloads.Exhausted}
@@ -129,10 +146,11 @@ func (f *finalReads) Next(v workloads.View) workloads.Next {
 	c := clientFor(v.Free, f.waiting[0])
 	f.waiting = f.waiting[1:]
 	f.open++
-	return workloads.Next{Status: workloads.Ready, Client: c, Input: history.Input{F: history.Read}}
+	return workloads.Next{Status: workloads.Ready, Client: c, Input: f.source.next(v.Rand, c)}
 }
 
-func (f *finalReads) Done(op history.Op) {
+func (f *finalRequests) Done(op history.Op) {
+	f.source.done(op)
 	f.open--
 	if op.Outcome == history.OK {
 		return
@@ -140,6 +158,8 @@ func (f *finalReads) Done(op history.Op) {
 	f.failures[op.Node]++
 	if f.failures[op.Node] < finalAttemptsMax {
 		f.waiting = append(f.waiting, op.Node)
+	} else {
+		f.waiting = slices.DeleteFunc(f.waiting, func(n history.NodeID) bool { return n == op.Node })
 	}
 }
 
