@@ -189,7 +189,9 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
 	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
 	if h.IsSimulated() {
-		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{Options: options, ReviewsKeptRuns: true})
+		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{
+			Options: options, ReviewsKeptRuns: true, ChecksInterruptedRuns: true,
+		})
 		if err != nil {
 			return nil, err
 		}

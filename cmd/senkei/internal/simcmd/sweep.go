@@ -140,7 +140,11 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 	}
 	v := verdict.OfTally(&t.Tally, fmt.Sprintf("%s of %s: %s", textfmt.Count(runs, "run"), f.describeFaults(), outcomes))
 	if ctx.Err() != nil && !t.IsComplete() {
-		v.Add(verdict.RankEssential, "The runs that were under way are neither counted nor kept, even if a node had failed in them.")
+		exception := "even if a node had failed in them"
+		if f.System != "" {
+			exception = "unless their histories already showed a violation"
+		}
+		v.Add(verdict.RankEssential, "The runs that were under way are neither counted nor kept, %s.", exception)
 	}
 	f.addTotals(v, t)
 	addSkippedSeeds(v, t, all)

@@ -116,7 +116,10 @@ func (f *Flags) runVirtualSweep(cmd *cobra.Command) error {
 	}
 
 	cli.PrintBuilding(errs, sys)
-	options := simrunner.Options{Options: cli.RunnerOptions(errs, f.Store, f.Limits), Cover: f.cover != "", ReviewsKeptRuns: true}
+	options := simrunner.Options{
+		Options: cli.RunnerOptions(errs, f.Store, f.Limits), Cover: f.cover != "",
+		ReviewsKeptRuns: true, ChecksInterruptedRuns: true,
+	}
 	s, err := simrunner.New(ctx, sys, w.Setup.Test, options)
 	if err != nil {
 		return err

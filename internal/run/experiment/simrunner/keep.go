@@ -20,6 +20,8 @@ import (
 const ReplayDiffered = "A replay of this run differed, so it may not come back. The store depends on something that " +
 	"is not simulated, such as the order of a map whose keys are pointers. What was recorded did happen."
 
+const replayInterrupted = "This run was not replayed, because Senkei was interrupted."
+
 // Keep implements [experiment.Runner]. With Options.ReviewsKeptRuns, it also reviews the run.
 func (s *Runner) Keep(ctx context.Context, r *experiment.Run) error {
 	if r.IsKept() {
@@ -32,9 +34,23 @@ func (s *Runner) Keep(ctx context.Context, r *experiment.Run) error {
 	if err := s.moveToStore(r); err != nil {
 		return err
 	}
+	if ctx.Err() != nil && s.ChecksInterruptedRuns {
+		return s.concludeInterrupted(ctx, r)
+	}
 	if s.ReviewsKeptRuns {
 		return s.review(ctx, r)
 	}
+	return s.conclude(ctx, r)
+}
+
+// concludeInterrupted takes the place of the review once ctx has ended.
+func (s *Runner) concludeInterrupted(ctx context.Context, r *experiment.Run) error {
+	if err := r.AddDoubt(replayInterrupted); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptedCheckTime)
+	defer cancel()
 	return s.conclude(ctx, r)
 }
 
@@ -117,7 +133,7 @@ func (s *Runner) confirm(ctx context.Context, r *experiment.Run) (finding, error
 
 	switch {
 	case ctx.Err() != nil:
-		return finding{text: "This run was not replayed, because Senkei was interrupted.", isDoubt: true}, nil
+		return finding{text: replayInterrupted, isDoubt: true}, nil
 	case err != nil:
 		return finding{text: fmt.Sprintf("A replay of this run failed: %v", err), isDoubt: true}, nil
 	case again.Digest != record.Digest:

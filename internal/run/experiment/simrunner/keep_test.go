@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/run/experiment"
 )
@@ -29,4 +30,24 @@ func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
 	latest, err := harness.Dir(filepath.Join(s.Store, "latest")).ReadTest()
 	require.NoError(t, err)
 	require.Zero(t, latest.Seed)
+}
+
+func TestAnInterruptedRunCountsOnlyWithAViolation(t *testing.T) {
+	interrupted, interrupt := context.WithCancel(t.Context())
+	interrupt()
+
+	var status checker.Status
+	judge := func(ctx context.Context, _ harness.Dir) (harness.Result, error) {
+		return harness.Result{Checks: checker.Verdict{Status: status}}, ctx.Err()
+	}
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}, ChecksInterruptedRuns: true}}
+	dir := harness.Dir(t.TempDir())
+	r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store"}}, Dir: dir, Temporary: dir}
+	require.NoError(t, dir.WriteTest(r.Spec.Test))
+	require.False(t, s.judgeInterrupted(interrupted, r))
+
+	status = checker.Invalid
+	require.True(t, s.judgeInterrupted(interrupted, r))
+	require.NoError(t, s.Keep(interrupted, r))
+	require.True(t, r.IsKept())
 }

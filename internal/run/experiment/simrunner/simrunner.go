@@ -9,9 +9,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
@@ -29,6 +31,8 @@ type Options struct {
 	Cover bool
 	// ReviewsKeptRuns is set if the kept runs are findings, which are new to the user; see [Runner.review].
 	ReviewsKeptRuns bool
+	// ChecksInterruptedRuns lets Run return an interrupted run, if its beginning already shows a violation.
+	ChecksInterruptedRuns bool
 	// IsCrossChecked is set if the runs repeat the failure of a node that has been compared with real processes already.
 	IsCrossChecked bool
 }
@@ -83,11 +87,33 @@ func (s *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 	if err == nil && spec.Probe == nil {
 		err = s.checkSimulation(ctx, r)
 	}
+	if ctx.Err() != nil && s.ChecksInterruptedRuns && spec.Probe == nil && s.judgeInterrupted(ctx, r) {
+		return r, nil
+	}
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		r.Discard()
 		return nil, err
 	}
 	return r, nil
+}
+
+// interruptedCheckTime bounds each check after an interrupt, while the user waits.
+const interruptedCheckTime = 10 * time.Second
+
+// judgeInterrupted checks what r had recorded when ctx ended, and reports whether that shows a violation. A bug can make a
+// run so slow that it is the very one that the user interrupts.
+func (s *Runner) judgeInterrupted(ctx context.Context, r *experiment.Run) (isViolated bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptedCheckTime)
+	defer cancel()
+	err := s.judge(ctx, r)
+
+	// A node's failure alone does not count, because there is no time to compare it with real processes.
+	isCertain := !r.Result.NodeFailed() || len(r.Result.BrokenKeys) > 0
+	isViolated = err == nil && r.Result.Checks.Status == checker.Invalid && isCertain
+	if !isViolated && s.Progress != nil {
+		s.Progress(fmt.Sprintf("Seed %d was interrupted, and has no verdict.", r.Spec.Test.Seed))
+	}
+	return isViolated
 }
 
 // checkSimulation makes the further runs that may change the verdict on r, because they show the simulation's share in
@@ -109,14 +135,14 @@ func (s *Runner) simulate(ctx context.Context, spec experiment.Spec) (*experimen
 	if err != nil {
 		return nil, err
 	}
-	if err := s.judge(ctx, r); err != nil {
+	if err := cmp.Or(s.judge(ctx, r), ctx.Err()); err != nil {
 		r.Discard()
 		return nil, err
 	}
 	return r, nil
 }
 
-// record carries out a run in a temporary directory. progress may be nil.
+// record carries out a run in a temporary directory. progress may be nil. If ctx ends, the run may be only a beginning.
 func (s *Runner) record(ctx context.Context, spec experiment.Spec, progress func(harness.Snapshot)) (*experiment.Run, error) {
 	dir, err := s.build.TempRun()
 	if err != nil {
@@ -134,7 +160,7 @@ func (s *Runner) record(ctx context.Context, spec experiment.Spec, progress func
 		r.MarkOverstayed(outcome.Busiest)
 	case ctx.Err() == nil && errors.As(err, new(launch.StartError)):
 		r.StartErr = err
-	case err != nil || ctx.Err() != nil:
+	case err != nil:
 		r.Discard()
 		return nil, cmp.Or(ctx.Err(), err)
 	}
