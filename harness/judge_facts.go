@@ -141,9 +141,14 @@ func (t Test) gapOf(v checker.Verdict) *recovery.Gap {
 
 func answeredPolls(observed []expect.Observation) (polls []facts.Poll) {
 	for _, o := range observed {
-		if !o.Silent {
-			polls = append(polls, facts.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.StoreTerm()})
+		if o.Silent {
+			continue
 		}
+		poll := facts.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.StoreTerm()}
+		if o.Leader != o.Node {
+			poll.Follows = o.Leader
+		}
+		polls = append(polls, poll)
 	}
 	return polls
 }

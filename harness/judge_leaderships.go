@@ -1,11 +1,15 @@
 package harness
 
 import (
+	"slices"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness/expect"
 	"senkei/harness/report"
 	"senkei/history"
+	"senkei/internal/check/election"
+	"senkei/nemesis"
 )
 
 // leadershipPeriods works out from the status polls when each node believed that it was the leader.
@@ -59,4 +63,63 @@ func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 		n.asked, n.led = o.Asked, o.Leads
 	}
 	return periods
+}
+
+// sharedTerm is the kind of the verdict on two leaders of one term.
+const sharedTerm checker.Kind = "shared-term"
+
+// oneLeaderPerTerm reports a term for which the status polls show two leaders. That is a violation for the reference
+// store. Another store gets a warning, because its terms need not mean what Raft's do.
+func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
+	const name = "election safety"
+	return func(r Recorded) (checker.Property, error) {
+		// The simulator has this rule itself, and a store without a disk forgets its votes.
+		if r.Test.traits().ChecksInvariants || r.Test.Crash == KeepsNothing {
+			return nil, nil
+		}
+		seen, err := r.observations()
+		if err != nil {
+			return nil, err
+		}
+		applied, err := r.applied(kinds)
+		if err != nil {
+			return nil, err
+		}
+
+		// Another store may start its terms again, or read its leader and its term at different moments.
+		isReference := r.Test.System == "node" && !r.Test.isDescribed()
+		pollsMin := 1
+		if !isReference {
+			seen, pollsMin = withRisingTerms(seen), 2
+		}
+
+		// A server that has joined again goes by a new name, under which it would count as a second leader.
+		polls := slices.DeleteFunc(answeredPolls(seen), func(o election.Poll) bool {
+			return o.Follows != "" && !slices.Contains(r.Test.Nodes, o.Follows)
+		})
+		shared, found := election.FindSharedTerm(polls, pollsMin)
+
+		switch {
+		case !found:
+			return nil, nil
+		case r.Test.mayHaveLostVotes(applied, kinds):
+			return asWarning(name, shared.String()+" A fault may have made a node forget its vote.")
+		case !isReference:
+			return asWarning(name, shared.String()+" In Raft, that is a bug in the election, even if no client noticed it.")
+		}
+		return asProperty(metadataProperty{name, func() checker.Verdict {
+			return checker.Verdict{
+				Status: checker.Invalid, Kind: sharedTerm, Summary: "a term had two leaders", Reason: shared.String(),
+			}
+		}})
+	}
+}
+
+// mayHaveLostVotes reports whether the run had a fault after which even a correct node may vote twice in one term.
+func (t Test) mayHaveLostVotes(applied nemesis.Schedule, kinds nemesis.Table) bool {
+	mayHaveLostDisks := slices.ContainsFunc(kinds, func(k nemesis.Kind) bool {
+		isUnconfirmed := slices.ContainsFunc(t.Deviations, func(d nemesis.Deviation) bool { return d.Kind == k.Name() })
+		return k.LosesDisks && (isUnconfirmed || slices.Contains(applied.Kinds(), k.Name()))
+	})
+	return mayHaveLostDisks || len(t.Defined) > 0
 }

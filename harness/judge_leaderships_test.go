@@ -1,14 +1,20 @@
 package harness
 
 import (
+	"bytes"
+	"encoding/json"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/harness/report"
+	"senkei/history"
+	"senkei/nemesis"
 )
 
 func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
@@ -36,5 +42,43 @@ func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
 			seen = append(seen, o, other)
 		}
 		require.Equal(t, want, leadershipPeriods(seen), answers)
+	}
+}
+
+func TestTwoLeadersOfATermAccuseOnlyTheReferenceStore(t *testing.T) {
+	nodes := []history.NodeID{"n1", "n2"}
+	replace := nemesis.Schedule{{Fault: nemesis.Replace{Targets: nemesis.Targets{Names: nodes[:1]}}}}
+	for _, c := range []struct {
+		system  string
+		polls   time.Duration
+		applied nemesis.Schedule
+		status  checker.Status
+		reason  string
+	}{
+		{"node", 1, nil, checker.Invalid, "led term 7"},
+		{"node", 1, replace, checker.Valid, "forget its vote"},
+		{"store.yaml", 2, nil, checker.Valid, "a bug in the election"},
+		{"store.yaml", 1, nil, checker.Valid, ""},
+	} {
+		var lines bytes.Buffer
+		for at := range c.polls {
+			for _, n := range nodes {
+				status := cluster.Status{Node: n, Leader: n, Leads: true, Term: 7}
+				require.NoError(t, json.NewEncoder(&lines).Encode(expect.Observation{Asked: at, Told: at, Status: status}))
+			}
+		}
+		dir := Dir(t.TempDir())
+		require.NoError(t, os.WriteFile(dir.files().Observations(), lines.Bytes(), 0o600))
+		require.NoError(t, dir.files().WriteSchedule(c.applied))
+
+		p, err := oneLeaderPerTerm(nemesis.Kinds())(Recorded{Dir: dir, Test: Test{System: c.system, Nodes: nodes}})
+		require.NoError(t, err)
+		if c.reason == "" {
+			require.Nil(t, p)
+			continue
+		}
+		v := p.Check(t.Context(), history.History{}, checker.Limits{})
+		require.Equal(t, c.status, v.Status)
+		require.Contains(t, v.Reason, c.reason)
 	}
 }

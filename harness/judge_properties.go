@@ -139,6 +139,8 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		// Unknown if the replicas were not seen to agree in the end, or a fault may explain why they differ or lag.
 		{generalCheck, replicasAgree(kinds)},
+
+		{quorumCheck, oneLeaderPerTerm(kinds)},
 	}
 }
 
@@ -359,7 +361,7 @@ func invariants(r Recorded) (checker.Property, error) {
 }
 
 // noCrashes checks that no server crashed with a failed assertion or a panic. Some are exempt; see
-// excusedNodes. A panic that a server recovered from gets a warning.
+// excusedNodes. An exception or a panic that a server outlived gets a warning.
 func noCrashes(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		if r.Test.traits().ChecksInvariants { // the simulator detects crashes itself
@@ -403,8 +405,8 @@ func (r Recorded) checkNoCrashes(excused map[history.NodeID]bool, allowed nodelo
 			}
 		}
 	}
-	if found := nodelog.HandlerPanic.Find(r.Dir.files(), r.Test.Nodes, allowed); found != "" {
-		return checker.Verdict{Status: checker.Valid, Reason: "Warning: a request handler panicked: " + found + "."}
+	if found := nodelog.DescribeExceptions(r.Dir.files(), r.Test.Nodes, allowed); found != "" {
+		return checker.Verdict{Status: checker.Valid, Reason: "Warning: " + found + "."}
 	}
 	return checker.Verdict{Status: checker.Valid}
 }

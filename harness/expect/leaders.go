@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/check/election"
 )
 
 // A step of a fault schedule can expect a new leader ("new"), no leader ("none") or exactly one leader
@@ -81,23 +82,30 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 	if len(answers) < answersMin {
 		return seen.tooFewAnswers(from, window.End)
 	}
-	leads := map[uint64]history.NodeID{}
-	latest := from
+
+	// A missed expectation is a violation in any store, so only the leaders' own answers count.
+	var polls []election.Poll
+	for _, o := range answers {
+		polls = append(polls, election.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.Term})
+	}
+	if shared, found := election.FindSharedTerm(polls, 1); found {
+		second := answers[slices.Index(polls, shared.Second)]
+		return violated("one leader was expected; %s and %s both led%s, at %s",
+			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))
+	}
+
+	hasLeader, latest := false, from
 	for _, o := range answers {
 		if !o.Leads {
 			continue
-		}
-		if other, known := leads[o.Term]; known && other != o.Node && o.Term > 0 {
-			return violated("one leader was expected; %s and %s both led%s, at %s",
-				other, o.Node, o.inTerm(), formatTime(o.Told))
 		}
 		if gap := o.Told - latest; gap > gracePeriod {
 			return violated("a leader was expected all the time; no node led between %s and %s",
 				formatTime(latest), formatTime(o.Told))
 		}
-		leads[o.Term], latest = o.Node, o.Told
+		hasLeader, latest = true, o.Told
 	}
-	if len(leads) == 0 || window.End-latest > gracePeriod {
+	if !hasLeader || window.End-latest > gracePeriod {
 		return violated("a leader was expected all the time; no node led between %s and %s",
 			formatTime(latest), formatTime(window.End))
 	}

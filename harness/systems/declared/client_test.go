@@ -92,6 +92,10 @@ func TestFirstMatchingRuleDecides(t *testing.T) {
 			`POST /k {"v": 5, "expect": null}`,
 		},
 		{
+			"a zero value may mean a missing key", cas, 200, `{"swapped": false, "found": ""}`, history.Output{}, history.Unknown,
+			`POST /k {"v": 5, "expect": null}`,
+		},
+		{
 			"a refused swap", cas, 200, `{"swapped": false, "found": 4}`, history.Output{Value: "4"}, history.OK,
 			`POST /k {"v": 5, "expect": null}`,
 		},

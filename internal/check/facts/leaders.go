@@ -3,49 +3,26 @@ package facts
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"senkei/history"
+	"senkei/internal/check/election"
 	"senkei/internal/check/violation"
 )
 
 // Poll is a node's answer to a request for its status.
-type Poll struct {
-	Node        history.NodeID
-	Asked, Told time.Duration
-	Leads       bool
-	Term        uint64 // 0 if the store reports none
-}
+type Poll = election.Poll
 
-// describeSharedTerm describes the first term that two nodes claimed to lead, or returns "". The polls may see the
-// second only after the failure.
+// describeSharedTerm describes the first term with two leaders, or returns "". The second may show as late as a node's
+// first answer after the failure.
 func (f *Facts) describeSharedTerm(polls []Poll) string {
-	leaders := map[uint64]Poll{}
-	isLate := map[history.NodeID]bool{} // the node has answered since the failure
-	for i, o := range polls {
-		if isLate[o.Node] {
-			continue
-		}
-		isLate[o.Node] = !f.isInTime(o.Asked)
-		if !o.Leads || o.Term == 0 {
-			continue
-		}
-		switch first, isTaken := leaders[o.Term]; {
-		case !isTaken:
-			leaders[o.Term] = o
-		case first.Node != o.Node && !mayHaveStaleTerm(o, polls[i+1:]):
-			return fmt.Sprintf("Two nodes reported that they led term %d: %s at %s, and %s at %s.",
-				o.Term, first.Node, Seconds(first.Told), o.Node, Seconds(o.Told))
-		}
+	shared, found := election.FindSharedTerm(polls, 1)
+	isTooLate := slices.ContainsFunc(polls, func(o Poll) bool {
+		return o.Node == shared.Second.Node && o.Asked < shared.Second.Asked && !f.isInTime(o.Asked)
+	})
+	if !found || isTooLate {
+		return ""
 	}
-	return ""
-}
-
-// mayHaveStaleTerm reports whether a leader's next answer is that it leads a higher term. Some stores, such as etcd,
-// report the term of the last applied entry, which lags just after an election.
-func mayHaveStaleTerm(o Poll, later []Poll) bool {
-	next := slices.IndexFunc(later, func(p Poll) bool { return p.Node == o.Node })
-	return next >= 0 && later[next].Leads && later[next].Term > o.Term
+	return shared.String()
 }
 
 // describeDeposed returns a sentence if op was answered by a leader that had a successor, and "" otherwise.

@@ -92,3 +92,9 @@ func TestAReadOfNilInAJepsenHistoryGetsANoteOnKnossos(t *testing.T) {
 		require.Equal(t, want, strings.Contains(strings.Join(r.Notes, " "), "Knossos"), text)
 	}
 }
+
+func TestTheDefaultModelAdmitsDeletes(t *testing.T) {
+	deleted := operation("write", "1", "1") + operation("delete", "null", "null")
+	require.Equal(t, checker.Valid, checkText(t, deleted+operation("read", "null", "null"), Request{}).Verdict.Status)
+	require.Equal(t, checker.Invalid, checkText(t, deleted+operation("read", "null", "1"), Request{}).Verdict.Status)
+}

@@ -66,6 +66,7 @@ var wordsByKind = map[checker.Kind]words{
 	// The cluster and its service.
 	"missed-expectation":   {Expectations, "missed {}"},
 	"write-without-quorum": {"availability", "writes succeeded without a quorum"},
+	"shared-term":          {"election safety", "a term had two leaders"},
 	"diverged":             {"replicas", "the replicas have diverged"},
 	"stuck-replica":        {"replicas", "a replica does not catch up"},
 	"no-service":           {"service", NoService},

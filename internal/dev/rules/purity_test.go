@@ -29,7 +29,7 @@ var pure = []string{
 	"internal/check/replicas", "internal/check/secondopinion", "internal/check/signature", "internal/check/violation",
 
 	// plan and harness
-	"workloads", "nemesis", "harness/cluster", "harness/expect", "harness/loop",
+	"workloads", "nemesis", "harness/cluster", "harness/expect", "harness/loop", "internal/check/election",
 
 	// node
 	"machine", "node/codec", "node/explore", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica",

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 )
 
@@ -159,14 +160,8 @@ func (r *Reporter) copyNewBytes() error {
 	return err
 }
 
-var (
-	// stackStart matches the line with which Go or Python begins a stack trace.
-	stackStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \()`)
-	// threadDeath matches the line with which Python, Java or Rust reports the end of a thread. The process may go on.
-	threadDeath = regexp.MustCompile(`^(Exception in thread |thread '.* panicked )`)
-	// interpreterError matches an uncaught exception, as in "TypeError: x" or "x (TypeError)", and a shell's complaint.
-	interpreterError = regexp.MustCompile(`^[\w.]*(Error|Exception): |\([\w:]+Error\)$|^\S+: (line )?\d+: `)
-)
+// interpreterError matches an uncaught exception, as in "TypeError: x" or "x (TypeError)", and a shell's complaint.
+var interpreterError = regexp.MustCompile(`^[\w.]*(Error|Exception): |\([\w:]+Error\)$|^\S+: (line )?\d+: `)
 
 // takeOutput takes in a line that the process has printed.
 func (r *Reporter) takeOutput(line []byte) {
@@ -176,11 +171,12 @@ func (r *Reporter) takeOutput(line []byte) {
 	_, _ = r.log.Write(line) // a lost line must not fail the run
 
 	text := strings.TrimRight(string(line), "\r\n")
-	hasLostThread := threadDeath.MatchString(text)
-	if hasLostThread && !r.isClient {
-		r.noteDoubt("had a thread that crashed; see workload.log")
+	if logline.BeginsException(text) {
+		r.isCrashing = true
+		if !r.isClient {
+			r.noteDoubt("printed a stack trace, so some of its checks may not have run; see workload.log")
+		}
 	}
-	r.isCrashing = r.isCrashing || hasLostThread || stackStart.MatchString(text)
 
 	pattern := r.tally.FailPattern(text)
 	if pattern == "" {

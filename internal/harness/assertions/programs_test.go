@@ -65,6 +65,7 @@ func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
 		`{"antithesis_assert":{"assert_type":"reachability","hit":true}}`,
 		`{"antithesis_assert":{"assert_type":"always","hit":true,"condition":False}}`,
 		"Exception in thread Thread-1:\n",
+		"Process Process-1:\nTraceback (most recent call last):\n",
 		"SyntaxError: an Error\n",
 		`{"antithesis_assert":{"assert_type":"always","hit":true,"condition":"false"}}`,
 		"Traceback (most recent call last):\nKeyError\n",

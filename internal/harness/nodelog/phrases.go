@@ -23,8 +23,6 @@ var (
 		"too many open files", "Too many open files", "failed to create new OS thread",
 		"address already in use", "Address already in use", "Address in use", "Only one usage of each socket address",
 	})
-	// HandlerPanic holds the words with which net/http reports a panic that it has recovered from.
-	HandlerPanic = Phrases{"http: panic serving", "http2: panic serving"}
 )
 
 // In reports whether one of the phrases occurs in log.

@@ -1,0 +1,114 @@
+// Package election checks the nodes' answers to status polls for two leaders of one term.
+package election
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"senkei/history"
+)
+
+// Poll is a node's answer to a request for its status.
+type Poll struct {
+	Node        history.NodeID
+	Asked, Told time.Duration
+	Leads       bool
+	Follows     history.NodeID // the other node that it names as the leader, if any
+	Term        uint64         // 0 if the store reports none
+}
+
+// SharedTerm is a term with two leaders, which Raft forbids (§5.2).
+type SharedTerm struct {
+	First, Second Poll // the first answer that shows each leader
+}
+
+// String describes the two answers in a sentence.
+func (s SharedTerm) String() string {
+	a, b := s.First, s.Second
+	if a.Leads && b.Leads {
+		return fmt.Sprintf("Two nodes reported that they led term %d: %s at %.3f s, and %s at %.3f s.",
+			a.Term, a.Node, a.Told.Seconds(), b.Node, b.Told.Seconds())
+	}
+	return fmt.Sprintf("The nodes reported two leaders of term %d: %s named %s at %.3f s, and %s named %s at %.3f s.",
+		a.Term, a.Node, a.leader(), a.Told.Seconds(), b.Node, b.leader(), b.Told.Seconds())
+}
+
+// FindSharedTerm returns the first term for which the answers show two leaders, each in at least pollsMin polls.
+//
+// The leaders that followers name count too, because two leaders may depose each other before either is asked.
+func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
+	type leadership struct {
+		node history.NodeID
+		term uint64
+	}
+	type sighting struct {
+		first  Poll
+		polls  int
+		latest time.Duration // the start of the latest of them
+	}
+	sightings := map[leadership]sighting{}
+	leaders := map[uint64]Poll{}
+
+	for _, o := range reliableAnswers(answers) {
+		key := leadership{o.leader(), o.Term}
+		s, isKnown := sightings[key]
+		if !isKnown {
+			s = sighting{first: o, polls: 1}
+		} else if o.Asked != s.latest {
+			s.polls++
+		}
+		s.latest = o.Asked
+		sightings[key] = s
+		if s.polls < pollsMin {
+			continue
+		}
+
+		if other, isTaken := leaders[o.Term]; isTaken && other.leader() != o.leader() {
+			return SharedTerm{other, s.first}, true
+		}
+		leaders[o.Term] = s.first
+	}
+	return SharedTerm{}, false
+}
+
+// reliableAnswers returns the answers that name a leader and a term, unless the two may not belong together.
+func reliableAnswers(answers []Poll) (reliable []Poll) {
+	// Some stores, such as etcd, report the term of the last applied entry, which lags after an election. The node then
+	// goes on to name the same leader in a higher term.
+	hasStaleTerm := make([]bool, len(answers))
+	last := map[history.NodeID]Poll{} // by node: the last of its successive answers with the same leader
+	for i, o := range slices.Backward(answers) {
+		if last[o.Node].leader() != o.leader() {
+			last[o.Node] = o
+		}
+		hasStaleTerm[i] = o.Term < last[o.Node].Term
+	}
+
+	first, latest := map[history.NodeID]Poll{}, map[history.NodeID]Poll{}
+	for i, o := range answers {
+		if first[o.Node].leader() != o.leader() {
+			first[o.Node] = o
+		}
+		latest[o.Node] = o
+
+		// In other stores, a node that has moved to a higher term still names its old leader.
+		hasStaleLeader := o.Term > first[o.Node].Term
+		leader := latest[o.leader()]
+		isContradicted := leader.Leads && leader.Term > o.Term
+		isHearsay := !o.Leads && (hasStaleLeader || isContradicted)
+
+		if o.leader() != "" && o.Term > 0 && !hasStaleTerm[i] && !isHearsay {
+			reliable = append(reliable, o)
+		}
+	}
+	return reliable
+}
+
+// leader returns the node that leads according to this answer, or "".
+func (o Poll) leader() history.NodeID {
+	if o.Leads {
+		return o.Node
+	}
+	return o.Follows
+}

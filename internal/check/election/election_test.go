@@ -1,0 +1,44 @@
+package election
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+)
+
+// parsePolls reads polls that commas separate. In the answer "ab7", node a names b as the leader of term 7.
+func parsePolls(text string) (answers []Poll) {
+	for i, poll := range strings.Split(text, ",") {
+		for word := range strings.FieldsSeq(poll) {
+			o := Poll{Node: history.NodeID(word[:1]), Asked: time.Duration(i), Leads: word[0] == word[1], Term: uint64(word[2] - '0')}
+			if !o.Leads {
+				o.Follows = history.NodeID(word[1:2])
+			}
+			answers = append(answers, o)
+		}
+	}
+	return answers
+}
+
+func TestOnlyALastingConflictIsASharedTerm(t *testing.T) {
+	for _, c := range []struct {
+		name, polls string
+		isShared    bool
+	}{
+		{"both lead", "aa1 bb1, aa1 bb1", true},
+		{"they depose each other", "ab1 ba1, ab1 ba1", true},
+		{"a failover", "aa1 ba1, aa1 bb2, aa1 bb2", false},
+		{"no terms", "aa0 bb0, aa0 bb0", false},
+		{"a single poll", "aa1, aa1 bb1 cb1", false},
+		{"the new leader's term lags", "aa1, aa1, bb1 cb1, bb1 cb1, bb2 cb2", false},
+		{"a follower's term lags for good", "aa1, aa1, bb2 cb1, bb2 cb1", false},
+		{"a candidate names its old leader", "aa1 ca1, bb2 ca2, bb2 ca2", false},
+	} {
+		_, found := FindSharedTerm(parsePolls(c.polls), 2)
+		require.Equal(t, c.isShared, found, c.name)
+	}
+}
