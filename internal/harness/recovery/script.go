@@ -253,7 +253,14 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	isConditional := slices.Contains([]history.Func{history.Acquire, history.Release, history.CAS, history.Dequeue}, op.In.F)
 	mayBlockRepeats := op.Outcome == history.Unknown && isConditional
 
+	// The compare-and-set has met an empty key, and a description need not have a rule for that answer.
+	write := b.stepsOf(history.Write)
+	needsValue := current.form == mismatchedCAS && s.updatedAt == 0 && s.gap == nil && len(write) > 0
+
 	switch {
+	case needsValue:
+		s.steps = slices.Insert(s.steps, s.at, write...)
+		s.failedAt++
 	case mayBeHeld && b.canFreeLocks:
 		s.mustFree = true
 	case mayBeHeld && !canAwaitExpiry, isOldUpdate && b.limitsKeys: // new keys have tested the same requests
