@@ -98,3 +98,19 @@ func TestTheDefaultModelAdmitsDeletes(t *testing.T) {
 	require.Equal(t, checker.Valid, checkText(t, deleted+operation("read", "null", "null"), Request{}).Verdict.Status)
 	require.Equal(t, checker.Invalid, checkText(t, deleted+operation("read", "null", "1"), Request{}).Verdict.Status)
 }
+
+func TestWeakerModelsMayLeaveOutDeletedKeys(t *testing.T) {
+	stale := operation("write", "1", "1") + operation("write", "2", "2") + operation("read", "null", "1")
+	onKey := func(key, text string) string { return strings.ReplaceAll(text, `"f":`, `"key":"`+key+`","f":`) }
+
+	for deleted, isJudged := range map[string]bool{"stale": false, "other": true} {
+		text := onKey("stale", stale) + onKey(deleted, operation("delete", "null", "null")) + onKey("sound", operation("write", "3", "3"))
+		r := checkText(t, text, Request{})
+		require.Nil(t, r.Consistency)
+
+		r.DeletesAreApart = true
+		weaker, err := r.WeakerModels(t.Context(), nil, r.Verdict, checker.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, isJudged, weaker != nil && weaker.OmitsDeletedKeys, deleted)
+	}
+}
