@@ -2,6 +2,8 @@ package sim_test
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,12 +67,30 @@ func seenSituations(r harness.Result) (names []string) {
 
 func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
 	// These clients repeat nothing, and a minority of three nodes has no room for a follower.
-	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 8, 5: 9, 7: 9} {
+	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 7, 5: 9, 7: 9} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			r := playProfile(t, nemesis.DefaultMix, nodes, time.Minute, 250*time.Millisecond)
 			require.Empty(t, r.Warnings())
-			require.Len(t, seenSituations(r), want)
+
+			// Whether the two survivors of three nodes campaign at once is a matter of luck. See the next test.
+			needsLuck := func(name string) bool { return nodes == 3 && name == "rival-candidates" }
+			require.Len(t, slices.DeleteFunc(seenSituations(r), needsLuck), want)
 		})
+	}
+}
+
+func TestSlowLinksMakeTwoOfThreeNodesRivals(t *testing.T) {
+	r := playProfile(t, "delay-all-kill-leader", 3, 2*time.Minute, 250*time.Millisecond)
+	require.Contains(t, seenSituations(r), "rival-candidates")
+}
+
+func TestAMajorityThatDoesNotServeGetsOneWarningWithoutThePromise(t *testing.T) {
+	for _, nodes := range []int{3, 4, 5} {
+		r := playProfile(t, nemesis.AvailabilityScene, nodes, time.Minute, 250*time.Millisecond)
+		require.Empty(t, r.Warnings())
+
+		r = playProfile(t, nemesis.AvailabilityScene, nodes, time.Minute, 20*time.Second)
+		require.Equal(t, 1, strings.Count(fmt.Sprint(r.Warnings()), "A majority did not serve"), r.Warnings())
 	}
 }
 

@@ -56,7 +56,7 @@ func TestASimulatedHuntFillsItsBudgetWithMixedSeeds(t *testing.T) {
 	f := newSimulatedHunt(t, 40, behaves)
 	o := f.run(t)
 	require.Equal(t, checker.Valid, o.Status)
-	require.Equal(t, []string{nemesis.MixedProfile}, slices.Compact(profiles(f.runs)[4:]))
+	require.Equal(t, []string{nemesis.AvailabilityScene, nemesis.MixedProfile}, slices.Compact(profiles(f.runs)[4:]))
 	require.InDelta(t, time.Duration(f.Setup.Time), f.took, float64(2*time.Second))
 	require.Empty(t, f.runner.Kept())
 }
