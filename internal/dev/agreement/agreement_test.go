@@ -163,7 +163,12 @@ func requireShortVerdict(t *testing.T, code int, out string) {
 			lines += (len([]rune(line)) + 99) / 100
 		}
 	}
-	require.LessOrEqual(t, lines, []int{5, 12, 12}[code], out)
+
+	linesMax := []int{5, 12, 12}[code]
+	if strings.Contains(out[start:], "\nNot tested: ") {
+		linesMax++
+	}
+	require.LessOrEqual(t, lines, linesMax, out)
 }
 
 // TestStore is the user's test in the column "storetest". It is a process of its own, so that it can fail.
