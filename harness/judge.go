@@ -91,8 +91,11 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 	if err != nil {
 		return Result{}, err
 	}
+
+	// A certificate of transactions proves the plain isolation level, without the allowances of the store's promise.
+	certified := j.workload.Property
 	if w.Object == history.OnStore {
-		w = w.At(t.level())
+		certified = w.At(t.level()).Property
 	}
 
 	// Read the history.
@@ -101,7 +104,7 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 			Options: formats.Options{Format: "jsonl"}, Hold: j.needsWholeHistory(),
 			Prepare: history.NameClients(t.Clients, len(t.clientNodes())),
 		},
-		Property: w.Property, Limits: o.Limits, Certificate: output.File(o.Certificate),
+		Property: certified, Limits: o.Limits, Certificate: output.File(o.Certificate),
 	})
 	if err != nil {
 		return Result{}, err
