@@ -94,9 +94,12 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 		}
 
 		// A server that has joined again goes by a new name, under which it would count as a second leader.
-		polls := slices.DeleteFunc(answeredPolls(seen), func(o election.Poll) bool {
-			return o.Follows != "" && !slices.Contains(r.Test.Nodes, o.Follows)
-		})
+		var polls []election.Poll
+		for _, o := range answeredPolls(seen) {
+			if o.Follows == "" || slices.Contains(r.Test.Nodes, o.Follows) {
+				polls = append(polls, election.Poll(o))
+			}
+		}
 		shared, found := election.FindSharedTerm(polls, pollsMin)
 
 		switch {

@@ -10,12 +10,17 @@ import (
 )
 
 // Poll is a node's answer to a request for its status.
-type Poll = election.Poll
+type Poll election.Poll
 
 // describeSharedTerm describes the first term with two leaders, or returns "". The second may show as late as a node's
 // first answer after the failure.
 func (f *Facts) describeSharedTerm(polls []Poll) string {
-	shared, found := election.FindSharedTerm(polls, 1)
+	answers := make([]election.Poll, len(polls))
+	for i, o := range polls {
+		answers[i] = election.Poll(o)
+	}
+
+	shared, found := election.FindSharedTerm(answers, 1)
 	isTooLate := slices.ContainsFunc(polls, func(o Poll) bool {
 		return o.Node == shared.Second.Node && o.Asked < shared.Second.Asked && !f.isInTime(o.Asked)
 	})
