@@ -48,7 +48,7 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 		Hold:           min(time.Duration(t.Hold), time.Duration(t.Time)),
 		Interval:       min(time.Duration(t.Interval), time.Duration(t.Time)),
 		Recover:        t.RecoveryTime(),
-		MajorityServes: t.MajorityServes && t.hasWriterOnEachNode(),
+		MajorityServes: t.MajorityServes && t.Clients >= t.clientsMin(),
 		CrashStop:      t.Crash == CrashStop,
 	}
 	if t.Profile == nemesis.DefaultMix && !t.canTestMajority() {
@@ -72,8 +72,9 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 	return p, nil
 }
 
-// hasWriterOnEachNode reports whether there are enough clients that writes reach the store whichever nodes are away.
-func (t Test) hasWriterOnEachNode() bool { return t.Clients >= 2*len(t.Nodes) }
+// clientsMin returns the number of clients that gives each node a reader and a writer, so that writes reach the store
+// whichever nodes are away.
+func (t Test) clientsMin() int { return 2 * len(t.Nodes) }
 
 // canTestMajority reports whether the store is to blame if it accepts no write in [nemesis.AvailabilityScene].
 func (t Test) canTestMajority() bool {
@@ -83,7 +84,7 @@ func (t Test) canTestMajority() bool {
 	}
 
 	restartsWithData := t.Crash != KeepsNothing
-	return restartsWithData && t.hasWriterOnEachNode() && !t.HasOnlyProgram()
+	return restartsWithData && t.Clients >= t.clientsMin() && !t.HasOnlyProgram()
 }
 
 // drawSchedule draws from the mix with the given name or, if that is empty, from all of p.Kinds.

@@ -41,11 +41,12 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 
 		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.Dialect > 0, CanTestMajority: t.canTestMajority(),
 
-		Basics: r.situations.Basics(), Applied: r.injector.Applied(), Played: r.outcome.Played,
+		Basics: r.situations.Basics(), Applied: r.injector.Applied(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),
 		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
 	}
 	if !t.HasOnlyProgram() {
-		ended.Clients, ended.UsesRegisters = t.Clients, p.Workload.Object == history.OnRegister
+		ended.Clients, ended.ClientsMin = t.Clients, t.clientsMin()
+		ended.UsesRegisters = p.Workload.Object == history.OnRegister
 	}
 
 	for _, play := range t.Plays {

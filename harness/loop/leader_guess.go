@@ -112,3 +112,13 @@ func (sp *scenePlayer) checkGuess(op history.Op) {
 		sp.current.missedLeader = true
 	}
 }
+
+// MisaimedScenes returns the number of scenes whose every play began with a wrong guess at the leader.
+func (inj *Injector) MisaimedScenes() (count int) {
+	for _, scene := range slices.Compact(slices.Sorted(slices.Values(inj.Played()))) {
+		if stats := inj.scenes.queue.stats[scene]; stats.misaimed == stats.plays {
+			count++
+		}
+	}
+	return count
+}

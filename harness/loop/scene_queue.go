@@ -42,6 +42,7 @@ type play struct {
 type sceneStats struct {
 	plays      int
 	complete   int // plays in which every fault took effect
+	misaimed   int // plays that began with a fault on a node that was wrongly taken for the leader
 	took       time.Duration
 	behaviours map[behaviour]int      // the number of plays that showed each behaviour
 	guessed    map[history.NodeID]int // how many plays began with a fault on each node; see service.guessLeader
@@ -175,6 +176,9 @@ func (q *sceneQueue) recordPlay(p *play, now time.Duration) {
 		for _, n := range first.targets {
 			stats.guessed[n]++
 		}
+	}
+	if first := p.steps[0]; p.missedLeader && first.hasTarget(first.Guess) {
+		stats.misaimed++
 	}
 
 	if !p.isComplete() {

@@ -14,6 +14,8 @@ import (
 type Basics struct {
 	// Failover is set if the other nodes acknowledged a write while a fault held their leader.
 	Failover bool
+	// UnreportedLeader is set if the store names no leader, but has stopped serving when only some nodes were away.
+	UnreportedLeader bool
 	// LongestWait is the longest time for which such a fault was in force without a failover.
 	LongestWait time.Duration
 	// LongestOutage is the longest time between two acknowledged writes.
@@ -65,6 +67,8 @@ func (t *Tracker) Basics() Basics {
 	// the store has served without each of its nodes, it has done so without its leader.
 	hadElection := t.basics.longestElection >= max(electionTimeMin, b.LongestWait/4)
 	b.Failover = hadElection || len(t.basics.missedWrites) == len(t.Nodes)
+
+	b.UnreportedLeader = hadElection || b.LongestWait >= electionTimeMin
 	return b
 }
 

@@ -47,6 +47,9 @@ func TestWithoutAReportedLeaderAFailoverShowsInTheService(t *testing.T) {
 	assert.True(t, basicsOf(false, isolate("n1"), fail, write).Failover)
 	eachAway := []event{isolate("n1", "n2"), write, isolate("n4", "n5"), write, isolate("n3"), succeeds(history.Write, "n1")}
 	assert.True(t, basicsOf(false, eachAway...).Failover)
+	assert.True(t, basicsOf(false, isolate("n1"), fail, write).UnreportedLeader)
+	assert.True(t, basicsOf(false, isolate("n1"), fail, isolate("n2"), fail, write).UnreportedLeader)
+	assert.False(t, basicsOf(false, eachAway...).UnreportedLeader, "the store may have no leader")
 
 	for miss, story := range map[string][]event{
 		"the service goes on":       {isolate("n2"), write},

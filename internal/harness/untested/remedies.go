@@ -76,7 +76,7 @@ func (r Run) defaultRunRemedy(fallback report.Remedy) report.Remedy {
 		flags = append(flags, "--profile="+nemesis.DefaultMix)
 	}
 	if r.lacksClients() {
-		flags = append(flags, fmt.Sprint("--clients=", 2*len(r.Faults.Nodes)))
+		flags = append(flags, fmt.Sprint("--clients=", r.ClientsMin))
 	}
 	if r.Faults.Duration < time.Minute {
 		flags = append(flags, "--time=1m")
@@ -92,7 +92,7 @@ func (r Run) defaultRunRemedy(fallback report.Remedy) report.Remedy {
 }
 
 // lacksClients reports whether some node lacks the reader and the writer that the scenes need.
-func (r Run) lacksClients() bool { return r.Clients > 0 && r.Clients < 2*len(r.Faults.Nodes) }
+func (r Run) lacksClients() bool { return r.Clients > 0 && r.Clients < r.ClientsMin }
 
 // lackedTime reports whether a longer run would play more of the scenes.
 func (r Run) lackedTime() bool {

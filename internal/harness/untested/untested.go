@@ -32,6 +32,7 @@ type Run struct {
 	Profile       string
 	HasSchedule   bool // the user wrote the steps
 	Clients       int  // 0 if only a workload program sent requests
+	ClientsMin    int  // how many the scenes need
 	UsesRegisters bool
 	Scenes        []string // the planned ones, by their stored names
 	// CanTestMajority is set if [nemesis.AvailabilityScene] suits the store and the clients.
@@ -41,6 +42,7 @@ type Run struct {
 	situation.Basics
 	Applied    nemesis.Schedule
 	Played     []string
+	Misaimed   int // the number of played scenes that took another node for the leader
 	Succeeded  map[history.Func]bool
 	Snapshots  int // installed ones
 	Situations []report.Situation
@@ -75,6 +77,12 @@ func (r Run) List() (all []report.Omission) {
 	}
 	if len(r.Faults.Nodes) > 1 && !r.had("partition", cluster.CanCutLinks) {
 		add("partitions", doubt+"partitions", r.sceneRemedy("isolate-leader-reads"))
+	}
+
+	// Every guess is wrong in a store that has no leader, so an outage must have shown that there is one.
+	if r.UnreportedLeader && r.Misaimed > 0 {
+		remedy := r.edit("Add `leader` to the description: Senkei had to guess it, and hit other nodes.")
+		add("leader", "the real leader in "+textfmt.Count(r.Misaimed, "scene"), remedy)
 	}
 
 	// The followers' catching up.

@@ -20,7 +20,7 @@ func wholeRun() Run {
 		UsesRegisters: true,
 
 		Faults:  nemesis.Profile{Nodes: nodes, Kinds: nemesis.Kinds(), Duration: time.Minute, Skip: nemesis.Skip{swapScene}},
-		Profile: nemesis.DefaultMix, Clients: 10, CanTestMajority: true, Scenes: []string{"a", "b"},
+		Profile: nemesis.DefaultMix, Clients: 10, ClientsMin: 6, CanTestMajority: true, Scenes: []string{"a", "b"},
 
 		Basics: situation.Basics{Failover: true, MissedWrites: true, BareMajority: true, NeededReturnedNode: true, Refusal: true},
 		Applied: nemesis.Schedule{
@@ -77,6 +77,19 @@ func TestMoreTimeDoesNotRevealAnUnreportedLeader(t *testing.T) {
 	r := wholeRun()
 	r.Failover, r.ReportsLeader, r.Played = false, false, nil
 	require.Contains(t, r.List()[0].Advice, "`leader`")
+}
+
+func TestAWrongGuessCountsOnlyIfTheStoreHasALeader(t *testing.T) {
+	r := wholeRun()
+	r.ReportsLeader, r.Misaimed = false, 2
+	require.Empty(t, r.List())
+
+	r.UnreportedLeader = true
+	require.Equal(t, "Not tested: the real leader in 2 scenes", report.SummarizeOmissions(r.List()))
+	require.Contains(t, r.List()[0].Advice, "`leader`")
+
+	r.Misaimed = 0
+	require.Empty(t, r.List())
 }
 
 func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
