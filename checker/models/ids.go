@@ -61,7 +61,15 @@ func (IDs) prune(ops []history.Op) []history.Op {
 }
 
 // Explain puts a violation into words. It points out the clients that received a duplicate ID, or no ID.
-func (IDs) Explain(_, essential []history.Op, culprit history.Op) []string {
+func (IDs) Explain(ops, essential []history.Op, culprit history.Op) []string {
+	// In a long history, the search for the essential operations may give up before only two are left.
+	other := slices.IndexFunc(ops, func(op history.Op) bool {
+		return op.ID != culprit.ID && !model.IsStep(op) && isAcked(op) && op.Out.Value == culprit.Out.Value
+	})
+	if len(essential) != 2 && other >= 0 && culprit.Out.Value != history.Absent {
+		essential = []history.Op{ops[other], culprit}
+	}
+
 	switch {
 	case len(essential) == 2 && essential[0].Out.Value == essential[1].Out.Value:
 		return asSentences(fmt.Sprintf("name %s was given twice: to %s%s and to %s%s",

@@ -108,3 +108,12 @@ func TestALargeStateIsPrintedInPart(t *testing.T) {
 	}
 	require.Equal(t, "{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, … 10 more}", s.String())
 }
+
+func TestADuplicateIDIsExplainedAmongOthers(t *testing.T) {
+	var ops []history.Op
+	for i, id := range []history.Value{"7", "8", "7"} {
+		ops = append(ops, ackedOp(history.Generate, "", id))
+		ops[i].ID = i
+	}
+	require.Contains(t, models.IDs{}.Explain(ops, ops, ops[2])[0], "Name 7 was given twice")
+}
