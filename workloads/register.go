@@ -22,7 +22,7 @@ import (
 // About half of a group's clients only read, so that reads continue while writers wait for a partitioned leader.
 //
 // If Options.With names compare-and-set or delete, a few further keys get that operation while they are empty, or are
-// emptied by it. A history with deletes needs the property of [Delete].
+// emptied by it.
 func Register() Workload {
 	return Workload{
 		Name:      "register",
@@ -33,9 +33,6 @@ func Register() Workload {
 		Property:  specs.Register.Property,
 		Phases:    registerPhases,
 		Timeline: func(ctx context.Context, h history.History, lim checker.Limits, w io.Writer) error {
-			if !specs.Register.Knows(h) {
-				return porcupine.Visualize(ctx, models.KV{}, lim, h, w)
-			}
 			return porcupine.Visualize(ctx, models.Register{}, lim, h, w)
 		},
 	}

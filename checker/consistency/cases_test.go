@@ -123,3 +123,18 @@ func TestSequentialConsistencyTellsADeleteFromTheInitialValue(t *testing.T) {
 	require.Equal(t, checker.Valid, j.Of(consistency.Causal).Status)
 	require.Equal(t, checker.Invalid, j.Of(consistency.Sequential).Status)
 }
+
+func TestSessionsAdmitDeletes(t *testing.T) {
+	for found, want := range map[history.Value]checker.Status{history.Absent: checker.Valid, "1": checker.Invalid} {
+		b := history.NewBuilder()
+		for _, op := range []history.Op{
+			{In: history.Input{F: history.Write, Value: "1"}},
+			{In: history.Input{F: history.Delete}},
+			{In: history.Input{F: history.Read}, Out: history.Output{Value: found}},
+		} {
+			b.Invoke(1, "n1", op.In, 0)
+			b.Complete(1, op.Out, history.OK, "", 0)
+		}
+		require.Equal(t, want, consistency.Sessions().Check(t.Context(), b.History(0), checker.Limits{}).Status)
+	}
+}

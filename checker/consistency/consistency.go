@@ -58,11 +58,25 @@ func Applies(h history.History) bool {
 	})
 }
 
+// deletesAsWrites returns h with a write of [history.Absent] in place of each delete, and reports whether it had any.
+func deletesAsWrites(h history.History) (_ history.History, hadDeletes bool) {
+	for i, op := range h.Ops {
+		if op.In.F != history.Delete {
+			continue
+		}
+		if !hadDeletes {
+			h.Ops, hadDeletes = slices.Clone(h.Ops), true
+		}
+		h.Ops[i].In = history.Input{F: history.Write, Key: op.In.Key}
+	}
+	return h, hadDeletes
+}
+
 // Judge checks h against each consistency model. "initial" holds the registers' initial values. Judge does not
 // check linearizability itself: the caller passes that verdict in linearizable.
 //
 // Each process is one session. Failed operations are ignored. A write of unknown outcome counts only if
-// somebody read its value. (The check of eventual consistency considers all such writes.)
+// somebody read its value. (The check of eventual consistency considers all such writes.) A delete counts as a write.
 //
 // The checks work best if each value that was read was written only once to its key, counting the initial value
 // as a write. Causal consistency and the session guarantees are then decided exactly, in about O(operations ×
@@ -77,6 +91,7 @@ func Judge(
 	ctx context.Context, h history.History, initial history.Initial, linearizable checker.Verdict, lim checker.Limits,
 ) Judgement {
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
+	h, _ = deletesAsWrites(h)
 	if !Applies(h) {
 		return unknownJudgement(
 			"weaker models are for histories of reads, writes and compare-and-sets of registers only")

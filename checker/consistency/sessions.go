@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"senkei/checker"
+	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/check/violation"
 )
@@ -24,6 +25,7 @@ func (sessions) Name() string { return "session guarantees" }
 
 // Check checks each guarantee and merges the verdicts.
 func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
+	h, hadDeletes := deletesAsWrites(h)
 	if !Applies(h) {
 		return checker.Verdict{
 			Property: s.Name(),
@@ -34,6 +36,12 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	o := newCausalOrder(ctx, newRecord(h.Ops, history.Initial{}), lim.MemoryBytes)
 	causal := o.checkCausal(ctx) // causal consistency implies all four
+
+	// A read of an empty key does not show whether it saw a delete. But linearizability implies causal consistency.
+	if hadDeletes && causal.Status == checker.Unknown && specs.Register.Property.Check(ctx, h, lim).Status == checker.Valid {
+		causal.Status = checker.Valid
+	}
+
 	var parts []checker.Verdict
 	for _, v := range o.checkSessionGuarantees(ctx) {
 		part := checker.Verdict{Property: v.Model, Status: v.Status, Reason: v.Reason}

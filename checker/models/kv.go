@@ -9,7 +9,7 @@ import (
 	"senkei/history"
 )
 
-// KV models one key of a key-value store: a Register that also supports delete and string append.
+// KV models one key of a key-value store: a Register that also supports string append.
 // An append to an absent key acts as a write.
 type KV struct{}
 
@@ -46,8 +46,6 @@ func (KV) Init() history.Value { return history.Absent }
 // for example, Step refuses an append that reported success, and ignores one whose outcome is unknown.
 func (KV) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 	switch op.In.F {
-	case history.Delete:
-		return history.Absent, true
 	case history.Append:
 		before, isText := s.Text()
 		if s != history.Absent && !isText {
@@ -63,8 +61,6 @@ func (KV) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 // Access classifies op's effect on the key.
 func (KV) Access(op *history.Op) model.Access[history.Value] {
 	switch op.In.F {
-	case history.Delete:
-		return model.Access[history.Value]{Kind: model.Stores, Stored: history.Absent}
 	case history.Append:
 		return model.Access[history.Value]{Kind: model.Transforms}
 	default:
@@ -90,9 +86,9 @@ func (KV) removable(ops []history.Op) []bool {
 	return markIf(isReadOnly)(ops)
 }
 
-// fitsRegister reports whether Register admits all of ops.
+// fitsRegister reports whether ops has neither deletes nor appends.
 func fitsRegister(ops []history.Op) bool {
-	return !slices.ContainsFunc(ops, func(op history.Op) bool { return (Register{}).Admit(op.In) != nil })
+	return !slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F == history.Delete || op.In.F == history.Append })
 }
 
 // isReadOnly reports whether op is a read or a refused compare-and-set.

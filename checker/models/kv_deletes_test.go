@@ -74,6 +74,7 @@ func TestOrderWithDeletesAgreesWithTheSearch(t *testing.T) {
 		}
 		d, applies := models.KV{}.Decide(h.Ops)
 		searched := specs.VersionedRegister.Property.Check(t.Context(), h, checker.Limits{})
+		require.Equal(t, searched.Status, specs.Register.Property.Check(t.Context(), h, checker.Limits{}).Status, "seed %d", seed)
 		if applies {
 			decided[d.Legal]++
 			require.Equal(t, searched.Status == checker.Valid, d.Legal, "seed %d", seed)

@@ -7,8 +7,8 @@ import (
 	"senkei/history"
 )
 
-// Register is a single value that supports read, write and compare-and-set. It starts absent, and
-// no operation makes it absent again.
+// Register is a single value that supports read, write, compare-and-set and delete. It starts absent. [KV] decides a
+// key with many deletes faster.
 type Register struct{}
 
 var (
@@ -19,9 +19,9 @@ var (
 func (Register) ID() string   { return "register" }
 func (Register) Name() string { return "register" }
 
-// Admit accepts read, write and cas.
+// Admit accepts read, write, cas and delete.
 func (Register) Admit(in history.Input) error {
-	return admitOnly(in, history.Read, history.Write, history.CAS)
+	return admitOnly(in, history.Read, history.Write, history.CAS, history.Delete)
 }
 
 func (r Register) Hints() model.Hints[history.Value] {
@@ -37,6 +37,8 @@ func (Register) Step(s history.Value, op history.Op) (next history.Value, ok boo
 		return s, op.Outcome != history.OK || op.Out.Value == s
 	case history.Write:
 		return op.In.Value, true
+	case history.Delete:
+		return history.Absent, true
 	case history.CAS:
 		switch {
 		case op.Outcome == history.OK && !op.Out.Swapped:
@@ -57,6 +59,8 @@ func (Register) Access(op *history.Op) model.Access[history.Value] {
 	switch {
 	case op.In.F == history.Write:
 		return model.Access[history.Value]{Kind: model.Stores, Stored: op.In.Value}
+	case op.In.F == history.Delete:
+		return model.Access[history.Value]{Kind: model.Stores, Stored: history.Absent}
 	case maySwap(op):
 		return model.Access[history.Value]{Kind: model.Swaps, Found: op.In.Expect, Stored: op.In.Value}
 	case !acknowledged:
@@ -99,6 +103,9 @@ func observedValue(op history.Op) (history.Value, bool) {
 func storedValue(op history.Op) (history.Value, bool) {
 	if isReadOnly(&op) || op.Outcome == history.Failed {
 		return history.Absent, false
+	}
+	if op.In.F == history.Delete {
+		return history.Absent, true
 	}
 	return op.In.Value, true
 }

@@ -73,7 +73,7 @@ func newSpec[S comparable](m builtinModel[S], summary string, aliases ...string)
 // The built-in specifications. Each wraps the type of the same name in checker/models. Users give the IDs and aliases
 // on the command line, so these names must keep working.
 var (
-	Register          = newSpec(models.Register{}, "read, write, cas", "cas-register")
+	Register          = newSpec(models.Register{}, "read, write, cas, delete", "cas-register")
 	KV                = newSpec(models.KV{}, "read, write, cas, delete, append of text", "kv")
 	VersionedRegister = newSpec(models.VersionedRegister{}, "read, write, cas, delete, with the store's revisions")
 	WatchedRegister   = newSpec(models.WatchedRegister{},

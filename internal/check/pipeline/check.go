@@ -238,8 +238,9 @@ func Render(ctx context.Context, write func(io.Writer) error) ([]byte, error) {
 // for details that help the user: line numbers, weaker models that hold, and a hint. These details never change the
 // verdict.
 func (p plan) judgeOperations(ctx context.Context, r *Result) error {
-	if p.Model == "" && p.Property == nil && r.hasDeletes {
-		p.spec = specs.KV
+	// The model key-value gives the same verdict, and rarely needs a search for it.
+	if p.spec.ID == specs.Register.ID && p.Property == nil && r.hasDeletes {
+		p.spec, r.DeletesAreApart = specs.KV, true
 	}
 	property, err := p.propertyOf(r.Input)
 	if err != nil {

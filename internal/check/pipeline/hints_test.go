@@ -93,10 +93,12 @@ func TestAReadOfNilInAJepsenHistoryGetsANoteOnKnossos(t *testing.T) {
 	}
 }
 
-func TestTheDefaultModelAdmitsDeletes(t *testing.T) {
+func TestRegistersAdmitDeletes(t *testing.T) {
 	deleted := operation("write", "1", "1") + operation("delete", "null", "null")
-	require.Equal(t, checker.Valid, checkText(t, deleted+operation("read", "null", "null"), Request{}).Verdict.Status)
-	require.Equal(t, checker.Invalid, checkText(t, deleted+operation("read", "null", "1"), Request{}).Verdict.Status)
+	for _, req := range []Request{{}, {Model: "register"}, {Model: "cas-register"}} {
+		require.Equal(t, checker.Valid, checkText(t, deleted+operation("read", "null", "null"), req).Verdict.Status)
+		require.Equal(t, checker.Invalid, checkText(t, deleted+operation("read", "null", "1"), req).Verdict.Status)
+	}
 }
 
 func TestWeakerModelsMayLeaveOutDeletedKeys(t *testing.T) {
@@ -105,12 +107,7 @@ func TestWeakerModelsMayLeaveOutDeletedKeys(t *testing.T) {
 
 	for deleted, isJudged := range map[string]bool{"stale": false, "other": true} {
 		text := onKey("stale", stale) + onKey(deleted, operation("delete", "null", "null")) + onKey("sound", operation("write", "3", "3"))
-		r := checkText(t, text, Request{})
-		require.Nil(t, r.Consistency)
-
-		r.DeletesAreApart = true
-		weaker, err := r.WeakerModels(t.Context(), nil, r.Verdict, checker.Limits{})
-		require.NoError(t, err)
+		weaker := checkText(t, text, Request{}).Consistency
 		require.Equal(t, isJudged, weaker != nil && weaker.OmitsDeletedKeys, deleted)
 	}
 }

@@ -74,12 +74,7 @@ func (req Request) plan() (plan, error) {
 		return p, err
 	}
 	p.spec, p.Read.Operations = spec, !byLevels
-	p.Read.Admit = func(op *history.Op) error {
-		if req.Model == "" && op.In.F == history.Delete { // the default model is then key-value
-			return admit(specs.KV, op)
-		}
-		return admit(spec, op)
-	}
+	p.Read.Admit = func(op *history.Op) error { return admit(spec, op) }
 	return p, nil
 }
 

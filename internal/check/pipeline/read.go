@@ -67,8 +67,8 @@ type Input struct {
 	Notes        []string
 	// MainPhase is the length of a run's main phase, or 0 for a file. Only that phase tests the weaker models.
 	MainPhase time.Duration
-	// DeletesAreApart is set if only a few keys of their own get deletes. The weaker models, which know no deletes, are then
-	// checked on the other keys.
+	// DeletesAreApart restricts the weaker models to the keys without deletes. They could not tell whether an empty key
+	// is new or deleted.
 	DeletesAreApart bool
 
 	source     source // zero if the history was given in memory
