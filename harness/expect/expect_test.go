@@ -24,6 +24,7 @@ type scene struct {
 	history      history.History
 	periods      []Period
 	applied      nemesis.Schedule
+	promised     time.Duration
 }
 
 // led returns the scene with the time at which the injection began, and the leader at that time.
@@ -61,7 +62,10 @@ func (s scene) judge(what string) checker.Verdict {
 	if of != "logs" {
 		step.Fault = nemesis.Kill{}
 	}
-	return scan(Property{Expected: Of(nemesis.Schedule{step}), Observations: s.observations, Periods: s.periods, Applied: s.applied}, s.history)
+	return scan(Property{
+		Expected: Of(nemesis.Schedule{step}), Observations: s.observations, Periods: s.periods, Applied: s.applied,
+		PromisedRecovery: s.promised,
+	}, s.history)
 }
 
 // write returns a client's write with the given outcome.

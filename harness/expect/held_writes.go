@@ -2,6 +2,7 @@ package expect
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -32,6 +33,46 @@ func (r runData) describeHeldWrites(from, to time.Duration) string {
 		})
 		if !wereAsked {
 			return fmt.Sprintf("`load: %s` held back the writes between %s and %s", s.Load, formatTime(from), formatTime(to))
+		}
+	}
+	return ""
+}
+
+// ampleWritesPerNode is the number of writes for each node at which chance hardly leaves one of the nodes without any.
+const ampleWritesPerNode = 10
+
+// describeScarceWrites says so if a node that might have accepted a write got none in the second half of the interval, as
+// happens at a low rate. Otherwise it returns "". Earlier writes do not count, because they may have met an election.
+func (r runData) describeScarceWrites(from, to time.Duration) string {
+	middle := from + (to-from)/2
+	failed, total := map[history.NodeID]int{}, 0 // has an entry for each node with clients
+	for _, ops := range r.keys {
+		for _, op := range ops {
+			count := failed[op.Node]
+			overlaps := op.Start < to && (op.End >= middle || !op.Ended())
+			if overlaps && !op.In.ReadOnly() && op.Outcome != history.OK {
+				count++
+				total++
+			}
+			failed[op.Node] = count
+		}
+	}
+
+	// Followers may refuse writes. So either the leader must have been asked, or else each node that is up.
+	leader, hasLeader := latestLeader(r.answersBetween(middle, to))
+	_, hadLeader := latestLeader(r.answersBetween(0, from))
+	isLeaderless := hadLeader && !hasLeader
+	if total >= ampleWritesPerNode*len(failed) || hasLeader && failed[leader.Node] > 0 || isLeaderless && total > 0 {
+		return ""
+	}
+
+	for _, n := range slices.Sorted(maps.Keys(failed)) {
+		isHit := slices.ContainsFunc(r.applied, func(s nemesis.Step) bool {
+			return s.At <= middle && middle < s.At+s.For && slices.Contains(nemesis.HitBy(s.Fault), n)
+		})
+		if total == 0 || failed[n] == 0 && !isHit {
+			return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: "+
+				"raise --rate, or lower --reads", formatTime(from), formatTime(to))
 		}
 	}
 	return ""

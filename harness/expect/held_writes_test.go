@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -53,4 +54,36 @@ func TestAStallOfSenkeiMissesNoExpectation(t *testing.T) {
 		return o.Asked > 4*time.Second && o.Asked < 10*time.Second
 	})
 	require.Equal(t, checker.Unknown, s.judge("recovers-within: 5s").Status)
+}
+
+func TestAMajorityIsBlamedOnlyIfItWasAskedToWrite(t *testing.T) {
+	namesNoLeader := func(history.NodeID, float64) cluster.Status { return cluster.Status{Last: 1} }
+
+	for name, c := range map[string]struct {
+		status statusFunc
+		asked  []history.NodeID
+		want   checker.Status
+	}{
+		"nobody":            {electing("n2", 5), nil, checker.Unknown},
+		"a follower":        {electing("n2", 5), []history.NodeID{"n3"}, checker.Unknown},
+		"the leader":        {electing("n2", 5), []history.NodeID{"n2"}, checker.Invalid},
+		"nobody is elected": {electing("n2", 11), []history.NodeID{"n1"}, checker.Invalid},
+		"one survivor":      {namesNoLeader, []history.NodeID{"n1", "n3"}, checker.Unknown},
+		"both survivors":    {namesNoLeader, []history.NodeID{"n2", "n3"}, checker.Invalid},
+		"many redirects":    {namesNoLeader, slices.Repeat([]history.NodeID{"n2"}, 30), checker.Invalid},
+	} {
+		var ops []history.Op
+		send := func(op history.Op, nodes ...history.NodeID) {
+			for _, op.Node = range nodes {
+				ops = append(ops, op)
+			}
+		}
+		send(write(4.1, 4.2, history.Failed), "n1", "n2", "n3")
+		send(write(8, 8.1, history.Failed), c.asked...)
+		send(write(12, 12.1, history.OK), "n2")
+
+		s := newScene(c.status, ops...)
+		s.applied, s.periods, s.promised = killWithLoad(""), []Period{{0, 16 * time.Second, Healthy}}, 5*time.Second
+		require.Equal(t, c.want, s.judge("recovers-within: 5s").Status, name)
+	}
 }

@@ -58,6 +58,9 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 		case doubt != "":
 			return unknown("%s", doubt)
 		case e.Within() == seen.promisedRecovery:
+			if scarcity := seen.describeScarceWrites(from, from+e.Within()); scarcity != "" {
+				return unknown("%s", scarcity)
+			}
 			v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
 				"The store promises `available: majority`, and that is its whole time to recover.",
 				window.Text, e.Within(), formatTime(from), seen.terms.condition)
