@@ -40,6 +40,9 @@ const (
 	// updatesPerStep is how many updates a node must acknowledge before it gets a step. So no step is wasted on a
 	// follower that refuses, and a store that has stopped serving gets ordinary writes.
 	updatesPerStep = 2
+	// unclearCASMax is the number of unclear replies after which empty keys get no further compare-and-set. A description
+	// may have no rule for that answer, and a few more would make its run unknown.
+	unclearCASMax = 3
 )
 
 // emptyKeyPhase replaces a few updates of a register workload with the steps of emptyKeyRound.
@@ -55,6 +58,9 @@ type emptyKeyPhase struct {
 	// readsEmptyKeys is set once an empty key has been read. Some descriptions take that for an error, and a deleted key
 	// would then seem unreadable.
 	readsEmptyKeys bool
+	// refusesEmptyKeys is set once a compare-and-set has found no value. From then on, unclearCAS does not matter.
+	refusesEmptyKeys bool
+	unclearCAS       int
 }
 
 // Next implements [Generator].
@@ -91,7 +97,7 @@ func (e *emptyKeyPhase) Next(v View) Next {
 func (e *emptyKeyPhase) canSend(f history.Func) bool {
 	switch f {
 	case history.CAS:
-		return e.options.has(f)
+		return e.options.has(f) && (e.refusesEmptyKeys || e.unclearCAS < unclearCASMax)
 	case history.Delete:
 		return e.options.has(f) && e.readsEmptyKeys
 	default:
@@ -110,6 +116,14 @@ func (e *emptyKeyPhase) Done(op history.Op) {
 		}
 		e.register.Done(op)
 		return
+	}
+
+	switch {
+	case op.In.F != history.CAS:
+	case op.EndedWith(history.ReplyUnclear):
+		e.unclearCAS++
+	case op.Outcome == history.OK && !op.Out.Swapped && op.Out.Value == history.Absent:
+		e.refusesEmptyKeys = true
 	}
 
 	// Around a fault, the run may have sent a read in place of the step.

@@ -76,3 +76,17 @@ func TestNoKeyIsDeletedIfEmptyKeysCannotBeRead(t *testing.T) {
 	deletes, _ := countOnEmptyKeys(s.run(Register().Phases(o).Main).ops)
 	require.Zero(t, deletes)
 }
+
+func TestEmptyKeysGetFewCASIfNoAnswerIsUnderstood(t *testing.T) {
+	for first, continues := range map[history.Outcome]bool{history.OK: true, history.Failed: false} {
+		e := &emptyKeyPhase{register: newRegister(emptyKeyOptions(history.CAS)), roundKeys: [2]string{"k3", "k4"}}
+		cas := history.Input{F: history.CAS, Key: "k3", Expect: "1", Value: "2"}
+		e.Done(history.Op{In: cas, Outcome: first})
+
+		for range unclearCASMax {
+			require.True(t, e.canSend(history.CAS))
+			e.Done(history.Op{In: cas, Outcome: history.Unknown, ErrKind: history.ReplyUnclear})
+		}
+		require.Equal(t, continues, e.canSend(history.CAS))
+	}
+}
