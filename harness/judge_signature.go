@@ -4,6 +4,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"senkei/checker"
@@ -158,13 +159,20 @@ var (
 // not hide it. If a node or the service has stopped, that explains all but answers that the description does not cover.
 func undecidedChecks(run checker.Verdict, isStopped bool) (all Failures) {
 	for _, v := range run.Parts {
-		isExplained := v.Kind == checker.ThinEvidence || isStopped && v.Kind != checker.NotUnderstood
+		repeatsOutage := checker.AvailabilityOf(v) != nil && missedRecovery(run)
+		isExplained := repeatsOutage || v.Kind == checker.ThinEvidence || isStopped && v.Kind != checker.NotUnderstood
 		if v.Status == checker.Unknown && !isExplained && !isUnfinished(v) {
 			s := Signature{Property: v.Property, Symptom: signature.Undecided}
 			all = append(all, signature.Failure{Signature: s, Reason: v.Reason, Incidental: true})
 		}
 	}
 	return all
+}
+
+// missedRecovery reports whether v has a missed expectation that writes resume in time.
+func missedRecovery(v checker.Verdict) bool {
+	isMissed := v.Status == checker.Invalid && strings.HasPrefix(v.Subject, string(nemesis.ExpectRecovery))
+	return isMissed || slices.ContainsFunc(v.Parts, missedRecovery)
 }
 
 func mayStopService(f signature.Failure) bool {

@@ -83,3 +83,11 @@ func TestAFailureHidesNoUndecidedCheck(t *testing.T) {
 	require.Equal(t, []string{"node: forbidden line", "service: undecided"}, storedSignatures(t, recovery.Record{}, "", line, doubt, thin))
 	require.Equal(t, []string{"node: panic"}, storedSignatures(t, recovery.Record{}, "", crash, doubt), "a crash explains it")
 }
+
+func TestAMissedRecoveryExplainsItsOutage(t *testing.T) {
+	outage := checker.Verdict{Property: "availability", Evidence: &checker.Availability{}}
+	for subject, want := range map[string]int{"recovers-within: 5s (kill)": 1, "leader: new (kill)": 2} {
+		missed := checker.Verdict{Status: checker.Invalid, Kind: "missed-expectation", Subject: subject}
+		require.Len(t, storedSignatures(t, recovery.Record{}, "", checker.Merge("expectations", missed), outage), want)
+	}
+}

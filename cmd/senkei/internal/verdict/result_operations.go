@@ -16,6 +16,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
+	"senkei/internal/harness/untested"
 	"senkei/internal/run/runcommand"
 )
 
@@ -73,7 +74,7 @@ func operationsText(c runcommand.Checked) *Text {
 	addCounts(c, v, namesFault)
 	v.addCheckers(r, counts)
 	v.addAvailability(r)
-	v.addExpectations(r.Expectations)
+	v.addExpectations(r.Expectations, r.Checks)
 	for _, part := range r.Checks.Parts {
 		switch {
 		case part.Kind != checker.Measurement:
@@ -214,18 +215,22 @@ func (v *Text) addAvailability(r harness.Result) {
 	}
 }
 
-func (v *Text) addExpectations(all []checker.Verdict) {
-	met := 0
+// addExpectations lists and counts the expectations. If the run's verdict is already about those that were not met, the
+// count is left to --verbose: they may be a scene's, which the user never wrote.
+func (v *Text) addExpectations(all []checker.Verdict, run checker.Verdict) {
+	met, countRank := 0, RankVerbose
 	for _, e := range all {
 		importance := RankExplanation
 		if e.Status == checker.Valid {
 			met++
 			importance = RankVerbose
+		} else if e.Status != run.Status || e.Kind != run.Kind {
+			countRank = RankEssential
 		}
 		v.Add(importance, "Expected %s: %s; %s", e.Property, expectationTexts[e.Status], textfmt.Abridge(e.Reason, NoteRunes))
 	}
 	if met < len(all) {
-		v.Add(RankEssential, "The run met %d of %s.", met, textfmt.Count(len(all), "expectation"))
+		v.Add(countRank, "The run met %d of %s.", met, textfmt.Count(len(all), "expectation"))
 	}
 }
 
@@ -257,6 +262,11 @@ func (v *Text) addNotes(r harness.Result) {
 // omits counts of zero. In a history from another tool, zero may only mean that the tool does not record such
 // events.
 func describeEvents(r harness.Result) string {
+	// Without a failover, the count is that of the terms after restarts, and would seem to contradict "Not tested".
+	if slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == untested.Failover }) {
+		r.Leaders = 0
+	}
+
 	text := ""
 	for _, some := range []struct {
 		what  string
