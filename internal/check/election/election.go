@@ -2,6 +2,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -34,24 +35,25 @@ func (s SharedTerm) String() string {
 		a.Term, a.Node, a.leader(), a.Told.Seconds(), b.Node, b.leader(), b.Told.Seconds())
 }
 
+type nodeTerm struct {
+	node history.NodeID
+	term uint64
+}
+
 // FindSharedTerm returns the first term for which the answers show two leaders, each in at least pollsMin polls.
 //
 // The leaders that followers name count too, because two leaders may depose each other before either is asked.
 func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
-	type leadership struct {
-		node history.NodeID
-		term uint64
-	}
 	type sighting struct {
 		first  Poll
 		polls  int
 		latest time.Duration // the start of the latest of them
 	}
-	sightings := map[leadership]sighting{}
+	sightings := map[nodeTerm]sighting{}
 	leaders := map[uint64]Poll{}
 
 	for _, o := range reliableAnswers(answers) {
-		key := leadership{o.leader(), o.Term}
+		key := nodeTerm{o.leader(), o.Term}
 		s, isKnown := sightings[key]
 		if !isKnown {
 			s = sighting{first: o, polls: 1}
@@ -86,23 +88,48 @@ func reliableAnswers(answers []Poll) (reliable []Poll) {
 	}
 
 	first, latest := map[history.NodeID]Poll{}, map[history.NodeID]Poll{}
+	firstNamed := map[nodeTerm]history.NodeID{}
+	isMutual := mutualAnswers(answers)
 	for i, o := range answers {
 		if first[o.Node].leader() != o.leader() {
 			first[o.Node] = o
 		}
 		latest[o.Node] = o
+		if o.leader() == "" || o.Term == 0 {
+			continue
+		}
+
+		// A follower may lose its new leader before its term has caught up. It has then named two in the old term.
+		key := nodeTerm{o.Node, o.Term}
+		firstNamed[key] = cmp.Or(firstNamed[key], o.leader())
+		hasSwitched := firstNamed[key] != o.leader()
 
 		// In other stores, a node that has moved to a higher term still names its old leader.
 		hasStaleLeader := o.Term > first[o.Node].Term
 		leader := latest[o.leader()]
 		isContradicted := leader.Leads && leader.Term > o.Term
-		isHearsay := !o.Leads && (hasStaleLeader || isContradicted)
+		isHearsay := !o.Leads && (hasSwitched || hasStaleLeader || isContradicted)
 
-		if o.leader() != "" && o.Term > 0 && !hasStaleTerm[i] && !isHearsay {
+		if isMutual[i] || !hasStaleTerm[i] && !isHearsay {
 			reliable = append(reliable, o)
 		}
 	}
 	return reliable
+}
+
+// mutualAnswers marks the answers in which two nodes follow each other in one term and poll. Two leaders that have
+// deposed each other answer like that, and no lagging term explains it.
+func mutualAnswers(answers []Poll) []bool {
+	following := map[Poll]bool{}
+	for _, o := range answers {
+		following[Poll{Node: o.Node, Follows: o.Follows, Term: o.Term, Asked: o.Asked}] = !o.Leads
+	}
+
+	isMutual := make([]bool, len(answers))
+	for i, o := range answers {
+		isMutual[i] = !o.Leads && following[Poll{Node: o.Follows, Follows: o.Node, Term: o.Term, Asked: o.Asked}]
+	}
+	return isMutual
 }
 
 // leader returns the node that leads according to this answer, or "".

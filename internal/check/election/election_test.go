@@ -31,6 +31,9 @@ func TestOnlyALastingConflictIsASharedTerm(t *testing.T) {
 	}{
 		{"both lead", "aa1 bb1, aa1 bb1", true},
 		{"they depose each other", "ab1 ba1, ab1 ba1", true},
+		{"one of them wins the next term", "ab1 ba1, ab1 ba1, ab2 bb2", true},
+		{"a follower takes over within the term", "aa1 ba1, aa1 bb1, aa1 bb1", true},
+		{"a deposed leader's term lags", "aa1, aa1, ab1, ab1, ac1, ac4", false},
 		{"a failover", "aa1 ba1, aa1 bb2, aa1 bb2", false},
 		{"no terms", "aa0 bb0, aa0 bb0", false},
 		{"a single poll", "aa1, aa1 bb1 cb1", false},
