@@ -174,7 +174,7 @@ func (r Run) snapshotRemedy() report.Remedy {
 	case len(r.ShortLog) > 0:
 		return rerun(slices.Concat(r.ShortLog, scene.Flags)...)
 	}
-	return advise("Senkei cannot see this store's snapshots. Let it keep only about 20 entries of its log, and look for "+
+	return advise("Senkei cannot see this store's snapshots. See that it keeps only about 20 entries of its log, and look for "+
 		"an installed snapshot in the nodes' logs after the scene %s.", snapshotScene)
 }
 

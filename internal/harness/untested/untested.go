@@ -107,7 +107,7 @@ func (r Run) List() (all []report.Omission) {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] {
-		add("deletes", "deletes", advise("Run with `--workload delete`. A description needs the operation `delete` for that."))
+		add("deletes", "deletes", advise("Describe the operation `delete`. Then run without --workload, or with `--workload delete`."))
 	}
 
 	// Further faults.
