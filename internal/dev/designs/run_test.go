@@ -64,6 +64,16 @@ func TestASampleOfCellsGetsTheRightVerdicts(t *testing.T) {
 	}
 }
 
+// In this run, a bare majority splits its vote. The nodes draw their next timeouts in a function of [time.AfterFunc], and
+// never elect a leader if the simulation gives them the same random numbers there.
+func TestRandomTimeoutsResolveASplitVote(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+
+	c := cell{defect: defect{name: "none"}, design: "redirect", election: "300ms", hasLeader: true, nodes: 3}
+	r := newProject(t).run(t, c, 4)
+	require.Equal(t, valid, r.verdict, r.details())
+}
+
 // TestTable prints a line for each run, and then the totals. It tolerates a few misses, but no false alarm.
 func TestTable(t *testing.T) {
 	if *seedRange == "" {

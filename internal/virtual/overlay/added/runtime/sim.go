@@ -18,6 +18,7 @@ var sim struct {
 	isNode         bool
 	order          uint64 // the random stream that picks from simReady
 	logRand        uint64 // the random stream of loggers
+	timerRand      uint64 // the random stream that seeds the goroutines of time.AfterFunc
 	yieldOneIn     uint64
 	stallOneIn     uint64
 	lockStallOneIn uint64
@@ -86,6 +87,7 @@ func SimSeed(seed uint64) {
 	sim.order = simDraw(&seed)
 	sim.logRand = simDraw(&seed)
 	getg().simRand = simDraw(&seed)
+	sim.timerRand = simDraw(&seed)
 	simSeedStep()
 }
 
@@ -136,9 +138,17 @@ func SimRand() uint64 {
 
 func simAdopt(child, parent *g) {
 	child.simUser = !isSystemGoroutine(child, true)
-	if child.simUser {
-		child.simRand = simDraw(&parent.simRand)
+	if !child.simUser {
+		return
 	}
+
+	// The runtime itself starts a timer's goroutine, and has no seeded stream to pass on. Nodes that draw their election
+	// timeouts there would all draw the same ones, and could split the vote for ever.
+	stream := &parent.simRand
+	if !parent.simUser {
+		stream = &sim.timerRand
+	}
+	child.simRand = simDraw(stream)
 }
 
 func simPut(pp *p, gp *g, next bool) {
