@@ -119,6 +119,9 @@ type Test struct {
 	// ProgramSeed is the seed of the store's workload program. A run that is derived from this one keeps it, even under
 	// another Seed, so that the program makes the same choices.
 	ProgramSeed uint64 `json:"program_seed,omitempty" part:"setting"`
+	// SeededTimers makes Seed decide the random numbers that a simulated program draws in a function of [time.AfterFunc].
+	// It is unset in files written by older versions, whose processes all drew the same ones.
+	SeededTimers bool `json:"seeded_timers,omitempty" part:"setting"`
 	// Dialect says how the run's handwritten schedule was read; see nemesis.LatestDialect. It is 0 if there is no such
 	// schedule, and in runs of dialect 1.
 	Dialect int `json:"dialect,omitempty" part:"setting"`

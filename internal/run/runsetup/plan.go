@@ -149,6 +149,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t.Profile = nemesis.SceneID(t.Profile)
 	t.Started = time.Now().UTC()
 	t.Owner = owner.Self()
+	t.SeededTimers = true
 	if o.Bug != "" {
 		t.Name += "-" + o.Bug
 	}

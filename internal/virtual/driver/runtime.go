@@ -49,6 +49,7 @@ func (r *runtime) Start(
 ) (cluster.Cluster, error) {
 	config := world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch}
 	config.SharedLocalhost = cluster.SharesLocalhost(sys)
+	config.UnseededTimers = !r.job.Test.SeededTimers
 	if r.job.Probe != nil {
 		config.Probe = *r.job.Probe
 	}
