@@ -58,14 +58,14 @@ func (t *Tracker) obstacle(d definition) string {
 	switch {
 	case len(t.Nodes) < nodesMin:
 		return fmt.Sprintf("it takes %d nodes that can lead", nodesMin)
-	case !t.ReportsLeader:
-		return "the store does not report its leader"
 	case d.needsLog && !t.reportsLogs:
-		return "the store does not report its logs and candidates"
+		return "only the reference store reports enough about its logs and candidates"
 	case (d.name == deposedLeaderRead || d.name == newLeaderRead) && !t.HasReads:
 		return "the workload has no reads"
 	case d.name == repeatedCommand && !t.CanRepeat:
 		return "the clients have no sessions"
+	case !t.ReportsLeader: // comes last, so that it is named only where a description can help
+		return "the store does not report its leader"
 	default:
 		return ""
 	}

@@ -174,8 +174,8 @@ func (r Run) snapshotRemedy() report.Remedy {
 	case len(r.ShortLog) > 0:
 		return rerun(slices.Concat(r.ShortLog, scene.Flags)...)
 	}
-	return advise("Senkei cannot see this store's snapshots. See that it keeps only about 20 entries of its log, and look for "+
-		"an installed snapshot in the nodes' logs after the scene %s.", snapshotScene)
+	return advise("Senkei cannot see this store's snapshots. If it takes any, make it keep only about 20 entries of its log. "+
+		"Then run with `--profile %s`, and search the nodes' logs for an installed snapshot.", snapshotScene)
 }
 
 func (r Run) refusalRemedy() report.Remedy {
@@ -189,5 +189,5 @@ func (r Run) powerRemedy() report.Remedy {
 	if r.Runtime.External || slices.Contains(r.Faults.Skip, "power") {
 		return r.sceneRemedy("power-cut-all-twice")
 	}
-	return advise("A kill keeps unsynced writes. Run `senkei hunt`, or with `--profile power-cut-all-twice`.")
+	return advise("Only a power cut loses unsynced writes. Run with `--profile power-cut-all-twice`.")
 }

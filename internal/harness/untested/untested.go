@@ -107,7 +107,8 @@ func (r Run) List() (all []report.Omission) {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] {
-		add("deletes", "deletes", advise("Describe the operation `delete`. Then run without --workload, or with `--workload delete`."))
+		add("deletes", "deletes", advise("If the store has deletes, describe `delete`. The default workload then sends some, "+
+			"and `--workload delete` many."))
 	}
 
 	// Further faults.
@@ -130,6 +131,10 @@ func (r Run) List() (all []report.Omission) {
 	}
 	if missed := r.missedSituations(); missed > 0 {
 		add("situations", textfmt.Count(missed, "Raft situation"), r.defaultRunRemedy(advise("Try other seeds, or `senkei hunt`.")))
+	}
+	if r.UnreportedLeader && r.Failover && r.Misaimed == 0 {
+		remedy := r.edit("Add `leader` to the description, so that Senkei need not guess it, and can check the elections.")
+		add("situations", "perhaps Raft situations", remedy)
 	}
 	return all
 }
@@ -238,7 +243,7 @@ func Operations(lacking []history.Func) []report.Omission {
 		return nil
 	}
 	names := textfmt.Enumerate(lacking)
-	remedy := advise("If the store has %s, add that to the description.", names)
+	remedy := advise("If the store has %s, describe that under `objects`.", names)
 	return []report.Omission{{Name: operationsName, Summary: names, Remedy: remedy}}
 }
 

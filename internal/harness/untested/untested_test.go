@@ -89,7 +89,17 @@ func TestAWrongGuessCountsOnlyIfTheStoreHasALeader(t *testing.T) {
 	require.Contains(t, r.List()[0].Advice, "`leader`")
 
 	r.Misaimed = 0
-	require.Empty(t, r.List())
+	require.NotContains(t, report.SummarizeOmissions(r.List()), "the real leader")
+}
+
+func TestAStoreThatFailsOverIsAskedForItsLeader(t *testing.T) {
+	r := wholeRun()
+	r.ReportsLeader, r.UnreportedLeader = false, true
+
+	all := r.List()
+	require.Equal(t, "Not tested: perhaps Raft situations", report.SummarizeOmissions(all))
+	require.Contains(t, all[0].Advice, "`leader`")
+	require.True(t, all[0].Recommended)
 }
 
 func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
