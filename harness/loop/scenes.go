@@ -69,6 +69,7 @@ func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 	sp.current = sp.queue.pop(sp.takeovers.isFutile())
 	sp.current.began, sp.current.lastActive = now, now
 	for _, s := range sp.current.steps {
+		sp.takeovers.chooseMajorityFault(s)
 		sp.runner.start(s, now)
 	}
 	return now

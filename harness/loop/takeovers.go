@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
 )
 
@@ -23,6 +22,8 @@ const (
 type takeoverRecord struct {
 	hasFailedOver bool // the store has replaced a leader
 	waitedInVain  bool // a long wait has reached its limit
+	// stalledByPause is set if that has happened under a pause.
+	stalledByPause bool
 	// unserved is the first fault of nemesis.AvailabilityScene under which the majority accepted no write, or nil.
 	unserved *attempt
 }
@@ -45,10 +46,24 @@ func (r *takeoverRecord) add(s *step) {
 	}
 
 	if s.For >= longTakeoverWaitMin {
+		_, isPause := s.Fault.(nemesis.Pause)
 		r.waitedInVain = true
+		r.stalledByPause = r.stalledByPause || isPause
 	}
 	if s.testsMajority() && !a.expiry.othersServed && r.unserved == nil {
 		r.unserved = a
+	}
+}
+
+// chooseMajorityFault makes a step that tests a bare majority pause its minority instead of killing it, if an earlier pause
+// has stalled the store. It leaves all other steps alone.
+//
+// A killed node refuses connections, but a paused one is silent. So a store whose calls have no timeout survives only the
+// kill. The earlier pause does not prove that, because it was short and its load held back most writes.
+func (r *takeoverRecord) chooseMajorityFault(s *step) {
+	kill, isKill := s.Fault.(nemesis.Kill)
+	if isKill && s.testsMajority() && r.stalledByPause {
+		s.Fault = nemesis.Pause{Targets: kill.Targets}
 	}
 }
 
@@ -107,7 +122,7 @@ func (inj *Injector) UnservedMajority() string {
 	}
 
 	a := record.unserved
-	return fmt.Sprintf("A majority did not serve: with only %s down, no write succeeded for %.0f s from %.1f s on. "+
+	return fmt.Sprintf("A majority did not serve: after the fault '%s', no write succeeded for %.0f s from %.1f s on. "+
 		"If the store must survive that, add `available: majority` to its promise. If it is only slow, raise times.hold.",
-		textfmt.Enumerate(a.targets), a.step.For.Seconds(), a.injected.Seconds())
+		a.fault, a.step.For.Seconds(), a.injected.Seconds())
 }

@@ -74,6 +74,15 @@ func TestRandomTimeoutsResolveASplitVote(t *testing.T) {
 	require.Equal(t, valid, r.verdict, r.details())
 }
 
+// This store replaces a leader that was killed, because that one refuses connections. A paused one blocks it.
+func TestAMajorityMustServeBesideASilentNode(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+
+	c := cell{defect: defect{name: "waits-for-peer"}, design: "forward", election: "300ms", hasLeader: true, nodes: 3}
+	r := newProject(t).run(t, c, 1)
+	require.Contains(t, r.output, "INVALID: a majority did not serve", r.details())
+}
+
 // TestTable prints a line for each run, and then the totals. It tolerates a few misses, but no false alarm.
 func TestTable(t *testing.T) {
 	if *seedRange == "" {

@@ -32,11 +32,12 @@ const (
 	allMustAck    = "all-must-ack"   // a leader waits for every follower
 	noCatchUp     = "no-catch-up"    // a leader never resends entries that a follower has missed
 	deletedReturn = "deleted-return" // a restarted node skips the deletes in the log on its disk
+	waitsForPeer  = "waits-for-peer" // a node calls one peer at a time, and waits for ever if that peer is silent
 )
 
 var (
 	designs = []string{forward, redirect, refuse, fixed}
-	defects = []string{none, noDisk, leaderReads, followerReads, commitsAlone, allMustAck, noCatchUp, deletedReturn}
+	defects = []string{none, noDisk, leaderReads, followerReads, commitsAlone, allMustAck, noCatchUp, deletedReturn, waitsForPeer}
 )
 
 type config struct {

@@ -4,6 +4,7 @@ import (
 	"encoding/gob"
 	"errors"
 	"net"
+	"sync"
 	"time"
 )
 
@@ -40,23 +41,34 @@ type response struct {
 
 // A link carries one request at a time to a peer.
 type link struct {
-	addr string
-	conn net.Conn // nil before the first call, and after a failed one
-	out  *gob.Encoder
-	in   *gob.Decoder
+	addr      string
+	isPatient bool     // a call waits for longer than any run
+	conn      net.Conn // nil before the first call, and after a failed one
+	out       *gob.Encoder
+	in        *gob.Decoder
 }
+
+// patientCall lets only one patient link make a call at a time.
+var patientCall sync.Mutex
 
 // call returns the peer's response. After any error but [errNotSent], the peer may still act on the request.
 func (l *link) call(req request) (resp response, err error) {
+	timeout := callTimeout
+	if l.isPatient {
+		timeout = time.Hour
+		patientCall.Lock()
+		defer patientCall.Unlock()
+	}
+
 	if l.conn == nil {
-		l.conn, err = net.DialTimeout("tcp", l.addr, callTimeout)
+		l.conn, err = net.DialTimeout("tcp", l.addr, timeout)
 		if err != nil {
 			return resp, errNotSent
 		}
 		l.out, l.in = gob.NewEncoder(l.conn), gob.NewDecoder(l.conn)
 	}
 
-	exitOn(l.conn.SetDeadline(time.Now().Add(callTimeout)))
+	exitOn(l.conn.SetDeadline(time.Now().Add(timeout)))
 	err = l.out.Encode(req)
 	if err == nil {
 		err = l.in.Decode(&resp)
@@ -99,7 +111,7 @@ func (n *node) servePeer(conn net.Conn) {
 
 // sendTo sends the peer a request each time that [node.broadcast] asks for one.
 func (n *node) sendTo(peer int) {
-	l := link{addr: n.peers[peer]}
+	l := link{addr: n.peers[peer], isPatient: n.defect == waitsForPeer}
 	for range n.wake[peer] {
 		req, ok := n.nextRequest(peer)
 		if !ok {
