@@ -283,8 +283,14 @@ func (k *keyRecord) countHolders(op history.Op) {
 	}
 }
 
-// BeginFaults says that the first fault has begun.
-func (b *Baseline) BeginFaults() { b.hasFaults = true }
+// BeginFaults says that a fault has begun. It must be called for each fault.
+func (b *Baseline) BeginFaults() {
+	b.hasFaults = true
+
+	// The fault may move the lead. On a key that is seldom used, successive leaders would otherwise make a streak.
+	clear(b.reads.streaks)
+	clear(b.updates.streaks)
+}
 
 // Retire says that the given nodes are gone for good. They owe nothing, and their watches have ended with them. No
 // operation may be open.

@@ -49,6 +49,22 @@ func TestOnlyAStreakShowsThatNodesShareTheWork(t *testing.T) {
 	}
 }
 
+func TestSuccessiveLeadersDoNotShareTheWork(t *testing.T) {
+	for _, hasFaults := range []bool{true, false} {
+		b := NewBaseline(Clients{Nodes: []history.NodeID{"n1", "n2"}, Count: 2})
+		for i, n := range []history.NodeID{"n1", "n2", "n1", "n2"} {
+			if hasFaults {
+				b.BeginFaults()
+			}
+			b.Add(history.Op{
+				In: history.Input{F: history.Read, Key: "k1"}, Node: n,
+				Outcome: history.OK, Start: time.Duration(2 * i), End: time.Duration(2*i + 1),
+			})
+		}
+		require.Equal(t, !hasFaults, b.OwesReads("n1"))
+	}
+}
+
 func TestTheVerdictNamesEveryGap(t *testing.T) {
 	var gaps Gaps
 	for _, key := range strings.Fields("k1 k2 k3 k4 k5 k6 k7") {
