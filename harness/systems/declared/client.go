@@ -249,11 +249,13 @@ func (c *client) runSteps(
 	panic("declared: an operation has no question")
 }
 
-// mayMeanAbsent reports whether a refused compare-and-set found a zero value, and q has no rule for a missing key. Many
-// stores answer like that for such a key, and no built-in workload writes these values.
+// mayMeanAbsent reports whether a refused compare-and-set found a placeholder, such as "", 0, -1 or "none", and q has no
+// rule for a missing key. Many stores answer like that for such a key. No built-in workload writes a placeholder, because
+// each of their values has a positive number in it.
 func mayMeanAbsent(q *Question, out history.Output) bool {
-	isZero := out.Value == history.Text("") || out.Value == history.Int(0)
-	return isZero && !out.Swapped && !hasVerdict(q.Answers, "absent")
+	found := string(out.Value)
+	isPlaceholder := !strings.ContainsAny(found, "123456789") || strings.HasPrefix(strings.TrimPrefix(found, `"`), "-")
+	return out.Value != history.Absent && isPlaceholder && !out.Swapped && !hasVerdict(q.Answers, "absent")
 }
 
 // dropSessions closes the Redis and SQL connections of an operation that stopped partway through its steps.
