@@ -137,6 +137,8 @@ func (r Run) failoverRemedy() report.Remedy {
 	}
 
 	switch {
+	case len(r.Nodes) == 2 && hitLeader:
+		return advise("%s. One of two nodes is no majority, so run with `--nodes 3` if the store needs one.", tooShort)
 	case hitLeader && r.HasSchedule:
 		return report.Remedy{Advice: tooShort + ": raise the step's `for`.", Recommended: true}
 	case r.LongestWait >= electionTimeMax:

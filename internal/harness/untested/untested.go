@@ -107,8 +107,8 @@ func (r Run) List() (all []report.Omission) {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] {
-		add("deletes", "deletes", advise("If the store has deletes, describe `delete`. The default workload then sends some, "+
-			"and `--workload delete` many."))
+		add("deletes", "deletes", advise("If the store has deletes, describe `delete`. The default workload then sends some if the "+
+			"store promises linearizability, and `--workload delete` sends many."))
 	}
 
 	// Further faults.

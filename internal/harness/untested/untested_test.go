@@ -40,6 +40,7 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 	}{
 		"short faults":    {func(r *Run) { r.Failover, r.LongestWait = false, 3*time.Second }, "failover", "`times.hold`"},
 		"short steps":     {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule = false, time.Second, true }, "failover", "`for`"},
+		"two nodes":       {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "--nodes 3"},
 		"a spared leader": {func(r *Run) { r.Failover, r.Profile = false, "" }, "failover", "--profile=default"},
 		"an unknown one":  {func(r *Run) { r.Failover, r.ReportsLeader = false, false }, "perhaps failover", "`leader`"},
 		"few clients":     {func(r *Run) { r.Failover, r.Clients = false, 1 }, "failover", "--clients=6"},
