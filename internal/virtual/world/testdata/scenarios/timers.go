@@ -1,5 +1,3 @@
-//go:build senkei_sim
-
 package main
 
 import (
