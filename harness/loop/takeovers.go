@@ -63,7 +63,7 @@ func (r *takeoverRecord) add(s *step) {
 func (r *takeoverRecord) chooseMajorityFault(s *step) {
 	kill, isKill := s.Fault.(nemesis.Kill)
 	if isKill && s.testsMajority() && r.stalledByPause {
-		s.Fault = nemesis.Pause{Targets: kill.Targets}
+		s.Fault = nemesis.Pause(kill)
 	}
 }
 
