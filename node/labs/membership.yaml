@@ -30,10 +30,10 @@ en:
       Configuration.apply, which is a function of values, and configurations.
     - Reconfigure refuses while another change is not committed, and until the leader has committed an entry of its own term
       (knowsCommit); that is the correction of 2015. A newcomer joins as a learner, which no majority counts.
-    - "followConfiguration makes a progress for each new member (next is the end of the log + 1, and catchUpTo the end of it) and marks
-      in leaving who is no member any more; dismissLeaving forgets those once that index is committed. promoteLearners ends a round
-      when match >= catchUpTo and the learner has replied (heardAt >= catchUpSince),
-      and promotes if the round took at most an election timeout. leaveIfRemoved waits for the commit."
+    - "followConfiguration makes a progress for each new member (next is the end of the log + 1, catchUpTo the end of it, and
+      heardAt and catchUpSince are now) and marks in leaving who is no member any more; dismissLeaving forgets those once that index is
+      committed. Both keep r.lead.order up to date. promoteLearners ends a round when match >= catchUpTo and the learner has replied
+      (heardAt >= catchUpSince), and promotes if the round took at most an election timeout. leaveIfRemoved waits for the commit."
 ja:
   summary: 動いているクラスタの構成を変える。
   questions:
@@ -44,4 +44,4 @@ ja:
   hints:
     - 博士論文の§4.1と§4.2を読む。構成の変更は普通のログエントリであり、ログに入った時点で有効になる。値だけを扱うConfiguration.applyとconfigurationsから始めるとよい。
     - Reconfigureは、前の変更がコミットされるまでと、リーダーが自分のタームのエントリをコミットするまで（knowsCommit）、変更を拒否する。後者は2015年の訂正である。新しいサーバは学習者（learner）として加わり、過半数には数えない。
-    - followConfigurationは新しいメンバーごとにprogressを作り（nextはログの末尾+1、catchUpToは末尾）、メンバーでなくなったサーバのleavingに印を付ける。dismissLeavingは、そのインデックスがコミットされたら忘れる。promoteLearnersはmatchがcatchUpTo以上になり、学習者から応答があれば（heardAt >= catchUpSince）ラウンドを終え、選挙タイムアウト以内に終わっていれば昇格させる。leaveIfRemovedはコミットを待つ。
+    - followConfigurationは新しいメンバーごとにprogressを作り（nextはログの末尾+1、catchUpToは末尾、heardAtとcatchUpSinceは現在時刻）、メンバーでなくなったサーバのleavingに印を付ける。dismissLeavingは、そのインデックスがコミットされたら忘れる。どちらもr.lead.orderを更新する。promoteLearnersはmatchがcatchUpTo以上になり、学習者から応答があれば（heardAt >= catchUpSince）ラウンドを終え、選挙タイムアウト以内に終わっていれば昇格させる。leaveIfRemovedはコミットを待つ。

@@ -33,8 +33,9 @@ en:
       each chunk with that number; the sender fills the window that begins there. Raft.stage and Raft.keepIfEarly are given.
       What holds nothing beyond r.log.commit is answered with an AppendReply.
     - "install keeps the tail if the log holds (meta.Index, meta.Term), else it begins anew. The caller can keep only what it was
-      handed. Afterwards base, commit and applied are meta.Index, and stable and handed are at least that. Raft.compact leaves margin
-      entries, waits until there are twice as many, and spares those that the receiver of a snapshot needs (Raft.spareForReceivers)."
+      handed. Afterwards base, commit and applied are meta.Index, and so are stable and handed, unless they lie in a tail
+      that was kept. Raft.compact leaves margin entries, waits until there are twice as many, and spares those that the receiver of a
+      snapshot needs (Raft.spareForReceivers)."
 ja:
   summary: ログの先頭を捨て、状態を必要とするサーバへ届ける。
   questions:
@@ -45,4 +46,4 @@ ja:
   hints:
     - まずログの圧縮だけを書く（raftLog.meta、raftLog.compact、Raft.compact）。次に node/raft/testdata/snapshot_lagging_follower.txt を追う。受け手の規則は論文の図13にある。
     - スナップショットはインデックスとタームで識別される。受け手はr.stagedに次に必要なチャンクの番号を持ち、どのチャンクにもその番号で答える。送り手はその番号から始まるウィンドウ内の未送信チャンクを送る。Raft.stageとRaft.keepIfEarlyは用意されている。r.log.commitより先を含まないスナップショットにはAppendReplyで答える。
-    - installは、ログが(meta.Index, meta.Term)を持つなら続きを残し、そうでなければ最初からやり直す。呼び出し側が残せるのは、すでに渡されたものだけである。その後、base、commit、appliedはmeta.Indexになり、stableとhandedは少なくともそれ以上になる。Raft.compactはmargin個のエントリを残し、その2倍たまるまで待ち、スナップショットの受け手が必要とするエントリは捨てない（Raft.spareForReceivers）。
+    - installは、ログが(meta.Index, meta.Term)を持つなら続きを残し、そうでなければ最初からやり直す。呼び出し側が残せるのは、すでに渡されたものだけである。その後、base、commit、appliedはmeta.Indexになり、stableとhandedも、残した続きの中を指している場合を除いてmeta.Indexになる。Raft.compactはmargin個のエントリを残し、その2倍たまるまで待ち、スナップショットの受け手が必要とするエントリは捨てない（Raft.spareForReceivers）。

@@ -33,8 +33,9 @@ en:
     - takeUnstable returns what lies after handed and moves handed to the end. stableTo believes an index only if the entry there
       still has the term that was written. takeCommitted stops at the smaller of commit and stable.
     - "Persisted raises stable, keeps the hard state that is durable, notes the time in diskWaitsAt, and then lets the role draw its
-      conclusion: a leader counts for commitment, a candidate counts its own vote. In WriteAll only Persist (without a snapshot) and
-      Apply may be gathered; before anything else the group must be written: all Persists in one call, then the changes."
+      conclusion: a leader counts for commitment, a candidate counts its own vote. WriteAll gathers Persist and Apply effects. It writes
+      the group before any other effect, when the group is full, and at the end: all Persists in one call, then the changes. A Persist
+      that installs a snapshot ends the group too, and is the first of the next one."
 ja:
   summary: 何が永続化されたかを把握し、多くの書き込みをまとめ、それより先には何も約束しない。
   questions:
@@ -45,4 +46,4 @@ ja:
   hints:
     - 3つのインデックスがある。handedはディスクに書き込みを頼んだ位置、stableは書き込みが終わった位置、commitは過半数が持つ位置である。node/raft/log.go の冒頭に図がある。
     - takeUnstableはhandedより後のエントリを返し、handedを末尾まで進める。stableToは、その位置のエントリが書き込んだときと同じタームである場合だけ信用する。takeCommittedはcommitとstableの小さいほうで止まる。
-    - Persistedはstableを進め、永続化されたhard stateを覚え、diskWaitsAtに時刻を記録してから、役割に応じて次に進む。リーダーならコミットを判定し、候補者なら自分の票を数える。WriteAllでまとめてよいのは、スナップショットを含まないPersistと、Applyだけである。それ以外の前では必ずグループを書き出す。すべてのPersistを1回の呼び出しで書き、その後に状態の変更を書く。
+    - Persistedはstableを進め、永続化されたhard stateを覚え、diskWaitsAtに時刻を記録してから、役割に応じて次に進む。リーダーならコミットを判定し、候補者なら自分の票を数える。WriteAllはPersistとApplyをグループにまとめ、それ以外の効果の前と、グループが満杯になったときと、最後に書き出す。すべてのPersistを1回の呼び出しで書き、その後に状態の変更を書く。スナップショットをインストールするPersistの前でもグループを書き出し、そのPersistは次のグループの先頭に入れる。

@@ -113,7 +113,8 @@ func (c Change) Validate() error {
 	return Configuration{Servers: []Server{c.Server}}.Validate()
 }
 
-// apply returns the configuration after the change.
+// apply returns the configuration after the change, with its servers in order, and leaves c as it is. The constants
+// of ChangeKind say what each change does.
 func (c Configuration) apply(change Change) Configuration {
 	var servers []Server
 	for _, s := range c.Servers {

@@ -101,8 +101,9 @@ type progress struct {
 	leaving uint64
 }
 
-// accepted notes that the peer holds every entry up to index match, and moves the peer to the
-// replicate state. A late acknowledgement never lowers p.match or p.next.
+// accepted notes that the peer holds every entry up to index match, and moves the peer to the replicate state. The
+// acknowledged entries leave the window p.inflight, and p.next ends up above p.match. A late acknowledgement never
+// lowers p.match or p.next.
 //
 // base is the leader's last compacted index. If the peer is receiving a snapshot and has not reached
 // base, it still needs the snapshot, so its state does not change.
