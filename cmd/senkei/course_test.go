@@ -160,7 +160,7 @@ func (c *course) run(t *testing.T, b codeBlock) string {
 	if _, err := exec.LookPath("python3"); err != nil && strings.Contains(b.text, "python3") {
 		t.Skip("it needs python3")
 	}
-	text, dir := strings.ReplaceAll(b.text, "../my-raft", filepath.Join(c.dir, "my-raft")), c.root
+	text, dir := strings.ReplaceAll(b.text, "../my-", filepath.Join(c.dir, "my-")), c.root
 	bin := c.bin
 	if (strings.Contains(text, "senkei run") || b.kind == "bug") && !c.whole {
 		dir = c.dir // so that the runs' files are removed; real nodes are built from the source tree

@@ -62,5 +62,10 @@ func TestLabDifferenceIsJudgedByClusters(t *testing.T) {
 	solve("Commit: r.log.commit", "Commit: 0") // followers never commit
 	code, output, text = senkei("lab", "check", dir, "--seeds", "1-5")
 	require.Equal(t, cli.ExitInvalid, code, output+text)
-	require.Contains(t, output, "where it begins to differ. An entry is appended everywhere and committed")
+	require.Contains(t, output, "The first difference is at this rule. An entry is appended everywhere and committed")
+
+	// A difference may be harmless, so the output must end with the rule that a cluster has broken.
+	_, ending, _ := strings.Cut(output, "The first failure, shrunk:")
+	require.Contains(t, ending, "\nINVALID: ")
+	require.NotContains(t, ending, "real code")
 }

@@ -133,7 +133,7 @@ failure is shrunk and can be opened in the player.`,
 			printLabGrade(out, found, status, needsClusters)
 			switch {
 			case needsClusters:
-				return runLabClusters(cmd, w, found, seeds, nodes)
+				return runLabClusters(cmd, w, seeds, nodes)
 			case found != nil && !found.Differs:
 				return errors.Join(printUnwritten(out, w), cli.ExitStatus(status.ExitCode()))
 			default:
@@ -194,9 +194,9 @@ func printFindingDetails(out io.Writer, f labs.Finding) {
 	}
 }
 
-// runLabClusters builds the user's solution to a lab, tests it in clusters, and prints the verdict. difference is the
-// place at which the solution first acts unlike the real code, or nil.
-func runLabClusters(cmd *cobra.Command, w labs.Work, difference *labs.Finding, seeds string, realNodes bool) error {
+// runLabClusters builds the user's solution to a lab, tests it in clusters, and prints the verdict. If a cluster
+// fails, the output ends with the shrunk failure, which names the broken rule.
+func runLabClusters(cmd *cobra.Command, w labs.Work, seeds string, realNodes bool) error {
 	out := cmd.OutOrStdout()
 	solution, err := labrunner.Build(cmd.Context(), w, labrunner.Options{
 		RealNodes:  realNodes,
@@ -212,15 +212,10 @@ func runLabClusters(cmd *cobra.Command, w labs.Work, difference *labs.Finding, s
 		fmt.Fprintf(out, "\nWatch it with your own code: cd %s && bin/%s\n", textfmt.ShellQuote(w.Dir), cmdline.Senkei("play", shrunk))
 	}
 
-	switch {
-	case err == nil:
+	if err == nil {
 		fmt.Fprintf(out, "\nVALID: your code follows every rule of the lab, and its clusters survived. "+
 			"(Coverage marks that you left out are never reached.)\n"+
 			"Compare with the real code: %s\n", cmdline.Senkei("lab solve", w.Dir))
-	case difference != nil && errors.Is(err, cli.ExitStatus(cli.ExitInvalid)):
-		fmt.Fprintf(out, "\nINVALID: a cluster failed with your code. Look first at this rule, "+
-			"where it begins to differ. %s\n", difference.Rule)
-		printFindingDetails(out, *difference)
 	}
 	return err
 }
