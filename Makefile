@@ -118,7 +118,7 @@ play: ## write bin/senkei-play.html, a page on which you can watch a Raft cluste
 
 exercises: build ## the course's three exercises, each with what must be observed
 	@for e in docs/exercises/*.yaml; do echo "== $$e"; \
-		bin/senkei run --runtime $(RUNTIME) --schedule $$e --time 14s || exit 1; done
+		bin/senkei run --runtime $(RUNTIME) --schedule $$e --time 20s || exit 1; done
 
 DEPTH ?= 10
 explore: build ## follow every interleaving of a small Raft cluster (DEPTH=10)

@@ -36,7 +36,7 @@ func TestCourseExercisesMeetTheirExpectations(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, exercises, 3)
 	run := func(schedule string) (code int, says string) {
-		code, stdout, stderr := senkei("run", "--runtime", "sim", "--time", "14s", "--seed", "1", "--schedule",
+		code, stdout, stderr := senkei("run", "--runtime", "sim", "--time", "20s", "--seed", "1", "--schedule",
 			schedule, "--store", t.TempDir())
 		return code, stdout + stderr
 	}
