@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/check/facts"
@@ -28,24 +27,6 @@ func TestASlowStartOrEndDoesNotHideThatTheClientsStoppedEarly(t *testing.T) {
 
 	whole.FailFast, whole.Healed = true, whole.Time
 	require.False(t, whole.endedEarly())
-}
-
-func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
-	const s = time.Second
-	faults := []history.Span{
-		{Kind: "kill", Targets: `["n1","n2","unpolled"]`, From: 1, Start: 2 * s, End: 3 * s},
-		{Kind: "pause", Targets: `["n1"]`, From: 2, Start: 10 * s, End: 11 * s},
-		{Kind: "kill", Targets: `["n2"]`, From: 3, Start: 12 * s, End: 13 * s},
-	}
-	h := history.History{Ops: []history.Op{
-		{Node: "n2", Outcome: history.OK, Start: s, End: s},
-		{Node: "n2", Outcome: history.Failed, Start: 4 * s, End: 4 * s},
-		{Node: "n2", Outcome: history.OK, Start: 8 * s, End: 9 * s},
-	}}
-	polls := []expect.Observation{{Asked: 5 * s, Told: 5 * s, Status: cluster.Status{Node: "n1"}}}
-
-	test := Test{Nodes: []history.NodeID{"n1", "n2", "unpolled"}}
-	require.Equal(t, map[int]time.Duration{1: 9 * s, 3: 20 * s}, test.restartTimes(faults, h.ByKey(), polls, 20*s))
 }
 
 func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {

@@ -89,7 +89,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 		return err
 	}
 	content.Leaderships = leadershipPeriods(observed)
-	content.Restarted = j.test.restartTimes(h.Faults, h.ByKey(), observed, h.Duration)
+	j.test.describeRestarts(&content, observed)
 	content.Trace, err = j.dir.files().ReadTrace()
 	if err != nil {
 		return err

@@ -33,7 +33,8 @@ type recoveryTick struct {
 
 // recoveryRow is one row of the plot. It has a dot for each outage, or for each recovery from one kind of fault.
 type recoveryRow struct {
-	Name, Tone          string
+	Name                string
+	IsOutages           bool
 	Y, Top, Low, Median int
 	Dots                []recoveryDot
 }
@@ -46,15 +47,15 @@ type recoveryDot struct {
 
 // pause is a time without successful writes, before it is laid out as a dot.
 type pause struct {
-	row, tone, text string
-	took            time.Duration
-	impaired        bool
+	row, text string
+	took      time.Duration
+	impaired  bool
 }
 
 // hitRow counts the faults of one kind by the role of the nodes that they hit, such as the leader or the
 // followers.
 type hitRow struct {
-	Name, Tone string
+	Name       string
 	Cells      []string
 	Operations string
 }
@@ -102,6 +103,9 @@ func (s recoveryScale) x(d time.Duration) int {
 	return margin + int(math.Round(share*(100-2*margin)))
 }
 
+// outagesRow names the row of the plot that the outages share.
+const outagesRow = "outages of a second or more"
+
 // plottedOutagesMax bounds the dots in the row of outages. The longest outages are kept.
 const plottedOutagesMax = 2000
 
@@ -121,11 +125,11 @@ func pausesOf(found *checker.Availability) (all []pause) {
 	for _, o := range outages[:min(len(outages), plottedOutagesMax)] {
 		faults := cmp.Or(textfmt.JoinClauses(o.Faults, 3), "no fault")
 		text := clip(faults, nameRunes) + ": " + describe(o.Took, o.At, o.Unfinished)
-		all = append(all, pause{row: "outages of a second or more", tone: "outage", text: text, took: o.Took})
+		all = append(all, pause{row: outagesRow, text: text, took: o.Took})
 	}
 
 	for _, r := range found.Recoveries {
-		p := pause{row: clip(r.Kind, 14), tone: toneClass(r.Kind), took: r.Took, impaired: r.Impaired}
+		p := pause{row: clip(r.Kind, 14), took: r.Took, impaired: r.Impaired}
 		p.text = clip(r.Text, nameRunes) + ": " + describe(r.Took, r.At, r.Unfinished)
 		if r.Healed {
 			p.row += ", healed"
@@ -147,7 +151,7 @@ func (a *availability) plot(all []pause) {
 			}
 			i = len(a.Rows)
 			top := i * recoveryRowHeight
-			a.Rows = append(a.Rows, recoveryRow{Name: p.row, Tone: p.tone, Y: top + 27, Top: top + 18, Low: top + 36})
+			a.Rows = append(a.Rows, recoveryRow{Name: p.row, IsOutages: p.row == outagesRow, Y: top + 27, Top: top + 18, Low: top + 36})
 		}
 		took[p.row] = append(took[p.row], p.took)
 		a.Rows[i].Dots = append(a.Rows[i].Dots, recoveryDot{scale.x(p.took), p.text, p.impaired})
@@ -197,7 +201,7 @@ func (a *availability) count(hits []checker.Hit) {
 		operations[h.Kind] += h.Operations
 	}
 	for _, kind := range kinds[:min(len(kinds), 2*maxKinds)] {
-		row := hitRow{Name: clip(kind, 24), Tone: toneClass(kind), Operations: textfmt.Number(operations[kind])}
+		row := hitRow{Name: clip(kind, kindRunes), Operations: textfmt.Number(operations[kind])}
 		for _, n := range counts[kind] {
 			row.Cells = append(row.Cells, textfmt.Number(n))
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 )
 
 // eventAxis is the non-linear time axis of the violation drawing (see violationView). A violation's
@@ -24,6 +25,12 @@ type event struct {
 	position int
 	us       int64
 }
+
+// noPosition is the position of an event that the history does not record, such as a status poll.
+const noPosition = -1
+
+// eventAt returns an event that has only a time.
+func eventAt(us int64) event { return event{noPosition, us} }
 
 // minDistance requires two events, given by their history positions, to be at least width pixels apart.
 type minDistance struct {
@@ -86,18 +93,28 @@ func (a eventAxis) at(position int) float64 {
 	return a.x[i]
 }
 
-// atTime returns the x coordinate of a time in microseconds, by interpolating between the surrounding events.
-// It returns "left" for a time before the first event, and "right" for a time at or after the last event.
-func (a eventAxis) atTime(us int64, left, right float64) float64 {
-	i := slices.IndexFunc(a.events, func(e event) bool { return e.us > us })
-	switch i {
-	case 0:
-		return left
-	case -1:
+// place returns the x coordinate of any event, by interpolating its time between the surrounding events of the axis. It
+// returns "left" for an event before the first, and "right" for one after the last.
+func (a eventAxis) place(e event, left, right float64) float64 {
+	// Times may tie, so the position decides the order if there is one.
+	next := sort.Search(len(a.events), func(i int) bool {
+		if e.position == noPosition {
+			return a.events[i].us >= e.us
+		}
+		return a.events[i].position >= e.position
+	})
+	switch {
+	case next == len(a.events):
 		return right
+	case a.events[next].position == e.position:
+		return a.x[next]
+	case next == 0:
+		return left
 	}
-	before, after := a.events[i-1].us, a.events[i].us
-	return math.Round(a.x[i-1] + (a.x[i]-a.x[i-1])*float64(us-before)/float64(after-before))
+
+	before, after := a.events[next-1].us, a.events[next].us
+	share := min(max(float64(e.us-before)/float64(max(after-before, 1)), 0), 1)
+	return math.Round(a.x[next-1] + (a.x[next]-a.x[next-1])*share)
 }
 
 // last returns the x coordinate of the last event.

@@ -98,6 +98,7 @@ func TestThePageInTheBrowser(t *testing.T) {
 		{"zooms and moves by buttons, keys, wheel and dragging", zoomsAndMoves},
 		{"leaves the wheel to the page while the drawings are not in use", leavesTheWheelToThePage},
 		{"shows the details of an operation to pointer and keyboard", showsDetails},
+		{"tells who could hear whom during a partition", tellsWhoHeardWhom},
 		{"has the violation in view", hasTheViolationInView},
 		{"jumps to the violation", jumpsToTheViolation},
 		{"shows the violation among 500 clients", showsItAmongManyClients},
@@ -122,6 +123,9 @@ func drawsEverySample(t *testing.T, browser context.Context) {
 			p.drawn()
 			for _, id := range []string{"overview", "ops"} {
 				require.Greater(t, eval[int](p, inked(id)), 2, id)
+			}
+			if len(r.Nodes) > 0 {
+				require.Greater(t, eval[int](p, inked("lanes")), 2)
 			}
 			require.True(t, eval[bool](p, `document.getElementById("trouble").hidden`))
 		})
@@ -185,6 +189,24 @@ func showsDetails(t *testing.T, browser context.Context) {
 	p.Until(`document.getElementById("tip").hidden`)
 }
 
+func tellsWhoHeardWhom(t *testing.T, browser context.Context) {
+	isolation, oneWay := aimed("partition", `["n1"]`, 1, 19), aimed("partition", `["n3"]`, 8, 12)
+	isolation.Links, oneWay.Links = `[["n1","n2"],["n2","n1"],["n1","n3"],["n3","n1"]]`, `[["n2","n3"]]`
+	p := open(t, browser, runOf([]history.Span{isolation, oneWay}, answer("n1", history.OK, 0, 1)))
+	p.drawn()
+
+	// The first lane begins at the top of the canvas.
+	x, _ := p.centre("lanes")
+	y := eval[float64](p, `document.getElementById("lanes").getBoundingClientRect().top`) + 7
+	for offset, want := range map[float64]string{
+		60:   "n1 could hearnobodyn2 could hearn3n3 could hearnobody",
+		-250: "n1 could hearnobodyn2 could hearn3n3 could hearn2",
+	} {
+		p.Do(chromedp.MouseEvent(chromedp.MouseMoved, x+offset, y))
+		p.Until(fmt.Sprintf(`%s.endsWith(%q)`, tipText, want))
+	}
+}
+
 func hasTheViolationInView(t *testing.T, browser context.Context) {
 	p := open(t, browser, staleRead())
 	for _, width := range []int64{1400, 400} {
@@ -194,6 +216,16 @@ func hasTheViolationInView(t *testing.T, browser context.Context) {
 			return innerWidth === ` + fmt.Sprint(width) + ` && [".drawing .bar.culprit", ".listed .bar.culprit"].some(inside) && document.documentElement.scrollWidth <= innerWidth;
 		})()`)
 		p.Picture(fmt.Sprintf("first-%d.png", width), chromedp.CaptureScreenshot())
+	}
+
+	// A laptop's first screen holds the whole picture, however long the proof is.
+	for _, r := range []Report{staleRead(), longProof()} {
+		p = open(t, browser, r)
+		command(p, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: 1366, Height: 660, DeviceScaleFactor: 1})
+		p.Until(`(() => {
+			const { top, bottom } = document.querySelector(".drawing").getBoundingClientRect();
+			return innerWidth === 1366 && bottom > top && bottom <= innerHeight;
+		})()`)
 	}
 }
 
@@ -269,6 +301,7 @@ func exportsTheViolation(t *testing.T, browser context.Context) {
 	picture := eval[string](p, `saved`)
 	require.Contains(t, picture, `xmlns="http://www.w3.org/2000/svg"`)
 	require.Contains(t, picture, "read → 5713")
+	require.Contains(t, picture, `<pattern id="fault-cut"`)
 	require.NotContains(t, picture, "class=")
 	p.Do(chromedp.Click("#copy"))
 	p.Until(`copied.includes("The operations:")`)

@@ -54,7 +54,7 @@ func (v *viewBuilder) drawTransactions() {
 	}
 	ops := slices.Clone(v.ops)
 	slices.SortStableFunc(ops, func(a, b history.Op) int { return cmp.Compare(place(a), place(b)) })
-	bars, y := map[int]viewBar{}, v.Top
+	bars, y := map[int]viewBar{}, 0.0
 	for n, op := range ops {
 		y += viewRowH
 		role, _ := v.role(op.ID)
@@ -71,8 +71,7 @@ func (v *viewBuilder) drawTransactions() {
 	for n, c := range v.core.Cycle {
 		v.drawCause(n, bars[c.Before], bars[c.After], clipProse(c.Why, sentenceRunes))
 	}
-	v.End = y + 8
-	v.Height = v.End + 34
+	v.End = y + 6
 }
 
 // labelLinesBelow returns how many lines of text to leave free below row n in the drawing of a cycle. The

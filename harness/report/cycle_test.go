@@ -44,7 +44,7 @@ func TestCycleArrowsHaveReasons(t *testing.T) {
 	for _, apart := range []bool{false, true} {
 		for transactions := 2; transactions <= 5; transactions++ {
 			r := cycleReport(transactions, apart)
-			view := newEvidenceView(r, newClock(r.History, r.Duration)).explanation.View
+			view := viewsOf(r).View
 			require.Len(t, view.Rows, transactions)
 			require.Len(t, view.Causes, transactions)
 			for n, c := range view.Causes {
@@ -62,13 +62,13 @@ func TestCycleArrowsHaveReasons(t *testing.T) {
 				}
 			}
 			page := rendered(t, r)
-			for _, text := range []string{"T1 read x before T2 appended 0 to it", "n1 · term 7", "kill n1", "T2: read x = [1]"} {
+			for _, text := range []string{"T1 read x before T2 appended 0 to it", "leader, term 7", "kill n1", "T2: read x = [1]"} {
 				require.Contains(t, page, text)
 			}
 			require.NotContains(t, page, "A valid order")
 			require.NotContains(t, page, "1 key")
 			require.NotContains(t, page, "</i>compare-and-set", "the legend names only functions that occur")
-			drawing := page[strings.Index(page, "<svg"):]
+			drawing := page[strings.Index(page, "<svg viewBox"):]
 			wellFormed(t, drawing[:strings.Index(drawing, "</svg>")+len("</svg>")])
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"senkei/checker"
 	"senkei/golden"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // unpack undoes pack.
@@ -53,7 +52,8 @@ func TestARowNamesTheNodeOfEachOfItsOperations(t *testing.T) {
 	read := history.Op{ID: 1, Node: "n2", In: history.Input{F: history.Read}, Outcome: history.OK, Invoke: 2, Complete: 3}
 	unknown := history.Op{ID: 2, Node: "n2", In: history.Input{F: history.Write, Value: "2"}, Invoke: 4, Complete: history.Never}
 	r := Report{History: history.History{Ops: []history.Op{write, read, unknown}}}
-	d := newViolationView(violation.Shown(&checker.Core{Ops: r.History.Ops, Culprit: read}), r, newClock(r.History, 0))
+	r.Verdict.Evidence = &checker.Core{Ops: r.History.Ops, Culprit: read}
+	d := viewsOf(r).View
 
 	require.Equal(t, []string{"n1", "n2"}, []string{d.Rows[0].Sub, d.Rows[1].Sub})
 	require.Equal(t, "write 2, outcome unknown", d.Table[2].Label, "the list on a narrow screen marks it too")
@@ -173,9 +173,7 @@ func TestViolationViewKeepsOrderAndBarWidths(t *testing.T) {
 }
 
 func TestTheViolationViewShowsTheViolation(t *testing.T) {
-	r := staleRead()
-	c := newClock(r.History, r.Duration)
-	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, c)
+	d := viewsOf(staleRead()).View
 	require.Len(t, d.Bars, 5)
 	byLabel := map[string]viewBar{}
 	for _, b := range d.Bars {
@@ -189,18 +187,14 @@ func TestTheViolationViewShowsTheViolation(t *testing.T) {
 	require.True(t, byLabel["write 5790, outcome unknown"].Open)
 	require.Less(t, byLabel["cas 5713 → 5764"].X, byLabel["read → 5764"].X, "the order of the history")
 	require.Less(t, byLabel["cas 5713 → 5764"].X+byLabel["cas 5713 → 5764"].W, byLabel["read → 5713"].X, "the order of the history")
-	var names []string
-	for _, b := range d.Bands {
-		names = append(names, b.Name+" "+b.Text)
-	}
-	golden.Says(t, names)
+	golden.Says(t, summaries(d))
 }
 
 func TestALargeCoreIsDrawnInPart(t *testing.T) {
 	r := validRun()
 	e := &checker.Core{Key: "k1", Ops: r.History.Ops[:500], Culprit: r.History.Ops[10], Faults: r.History.Faults}
 	r.Verdict = checker.Verdict{Status: checker.Invalid, Evidence: e}
-	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, newClock(r.History, r.Duration))
+	d := viewsOf(r).Proof
 	require.Len(t, d.Bars, maxViewOps)
 	require.True(t, slices.ContainsFunc(d.Bars, func(b viewBar) bool { return b.Class == "culprit" }))
 	golden.Says(t, d.Omitted)
@@ -212,21 +206,31 @@ func TestAnOperationIsDrawnWithItsFinalOutcome(t *testing.T) {
 	cut := &core[0] // ok in the history, but still open in the prefix
 	cut.Outcome, cut.Complete = history.Unknown, history.Never
 	checker.CoreOf(r.Verdict.Evidence).Ops = core
-	d := newViolationView(violation.Shown(checker.CoreOf(r.Verdict.Evidence)), r, newClock(r.History, r.Duration))
+	d := viewsOf(r).Proof
 	require.Equal(t, "write 5713", d.Bars[0].Label)
 	require.Equal(t, "ok", d.Table[0].Outcome)
 }
 
-func TestTheBandOfAKillLastsUntilItsNodesAnswer(t *testing.T) {
-	r := staleRead()
-	core := violation.Shown(checker.CoreOf(r.Verdict.Evidence))
-	core.Faults, r.History.Leaders, r.Leaderships = nil, nil, nil
-	r.History.Faults = []history.Span{{Kind: "kill", From: 1, To: 2, Start: 1, End: 2}}
-	require.Empty(t, newViolationView(core, r, newClock(r.History, r.Duration)).Bands)
+// longProof returns a report whose proof has 126 operations, of which the explanation names the first and the last.
+func longProof() Report {
+	r := undecidedRun()
+	ops := r.History.Ops[1000:1126]
+	r.Verdict = checker.Verdict{Status: checker.Invalid, Evidence: &checker.Core{
+		Sentences: []string{"The last contradicts the first."}, Ops: ops, Culprit: ops[125], Named: ops[:1], Order: []int{ops[0].ID},
+	}}
+	return r
+}
 
-	r.Restarted = map[int]time.Duration{1: core.Culprit.Start}
-	require.Positive(t, newViolationView(core, r, newClock(r.History, r.Duration)).Bands[0].Ending)
-	require.Equal(t, core.Culprit.Start.Microseconds(), newPage(r).data.Faults[0].To)
+func TestOperationsThatTheSentenceDoesNotNameAreFolded(t *testing.T) {
+	r := longProof()
+	e := viewsOf(r)
+	require.Len(t, e.View.Bars, 2)
+	require.Equal(t, e.Proof.Table[0].Op, e.View.Table[0].Op)
+	require.Empty(t, e.View.Bars[0].Badge, "a part of an order would mislead")
+	require.True(t, e.View.Table[1].Culprit)
+	require.Contains(t, rendered(t, r), "The whole proof has 124 further operations")
+
+	require.NotContains(t, rendered(t, staleRead()), "further operation", "a short proof is shown whole")
 }
 
 func TestProcessesShareRows(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
 )
 
@@ -14,6 +15,7 @@ import (
 type evidenceView struct {
 	report      Report
 	clock       clock
+	nodes       *nodeHistory
 	explanation *explanation
 	marked      *highlights
 }
@@ -25,8 +27,8 @@ type highlights struct {
 	culprit history.Op // the operation whose completion violated the property; may be absent from ops
 }
 
-func newEvidenceView(r Report, c clock) evidenceView {
-	v := evidenceView{report: r, clock: c}
+func newEvidenceView(r Report, c clock, nodes *nodeHistory) evidenceView {
+	v := evidenceView{report: r, clock: c, nodes: nodes}
 	if r.Verdict.Evidence != nil {
 		r.Verdict.Evidence.Visit(&v)
 	}
@@ -47,7 +49,7 @@ func (v *evidenceView) Core(c *checker.Core) {
 	if c.Loss != nil {
 		focusOnLoss(c, v.report)
 	}
-	v.explanation = newExplanation(c, v.report, v.clock)
+	v.explanation = newExplanation(c, v.report, v.clock, v.nodes)
 	if len(c.Ops) == 0 {
 		return
 	}
@@ -57,7 +59,7 @@ func (v *evidenceView) Core(c *checker.Core) {
 	}
 }
 
-// focusOnLoss reduces the reads of c to the lost element, and gives c the faults since the lost write.
+// focusOnLoss reduces the reads of c to the lost element.
 func focusOnLoss(c *checker.Core, r Report) {
 	c.Ops = slices.Clone(c.Ops)
 	for i, op := range c.Ops { // see viewBuilder.selectionLabel
@@ -69,11 +71,6 @@ func focusOnLoss(c *checker.Core, r Report) {
 	picture := *c.Picture
 	picture.Ops = c.Ops
 	c.Picture = &picture
-
-	faults := slices.DeleteFunc(slices.Clone(r.History.Faults), func(s history.Span) bool {
-		return s.To < c.Loss.Write.Invoke || s.Start > c.Loss.Missed.End
-	})
-	c.Faults = faults[max(0, len(faults)-maxViewBands):]
 }
 
 // explanation is the section of the page that explains a violation. It is built from a checker.Core, which is
@@ -86,7 +83,12 @@ type explanation struct {
 	From    int // the number of the first step that is listed
 	State   string
 	Refused []step
-	View    *violationView
+
+	// View draws the operations that Lead is about, and Proof draws all of them. They are the same if the proof is short.
+	// Both are nil if it has no operations.
+	View, Proof *violationView
+	// Folded is the number of the proof's operations that View leaves out, as in "3 further operations", or "".
+	Folded string
 
 	Transactions bool // set for a violation among transactions, which has no operation order to list
 }
@@ -104,7 +106,7 @@ const (
 	maxRefused     = 40
 )
 
-func newExplanation(e *checker.Core, r Report, c clock) *explanation {
+func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *explanation {
 	f := &explanation{Key: clip(e.Key, nameRunes), State: clip(e.State, valueRunes), Transactions: len(e.Cast) > 0}
 	if s := clipAll(e.Sentences, sentenceRunes, maxSentences); len(s) > 0 {
 		f.Lead, f.Story = s[0], s[1:]
@@ -126,7 +128,11 @@ func newExplanation(e *checker.Core, r Report, c clock) *explanation {
 			Op: label(refused.Op), Who: describeClient(refused.Op), Reason: clipProse(refused.Reason, sentenceRunes),
 		})
 	}
-	f.View = newViolationView(e, r, c)
+
+	f.View, f.Proof = newViolationViews(e, r, c, nodes)
+	if f.View != f.Proof {
+		f.Folded = textfmt.Count(len(violation.Listed(e))-len(f.View.Bars), "further operation")
+	}
 	return f
 }
 

@@ -10,31 +10,6 @@ import (
 	"senkei/checker"
 )
 
-func TestADeposedLeaderIsASecondBand(t *testing.T) {
-	r := cycleReport(2, false) // from 0 to 5 ms
-	r.Leaderships = []Leadership{
-		{Node: "n2", Term: 8, Earliest: ms(1), From: ms(2), To: ms(20), Latest: ms(21)},
-		{Node: "n1", Term: 7, To: ms(3), Latest: ms(4)},
-		{Node: "n3", Term: 9, Earliest: ms(30), From: ms(31), To: ms(40), Latest: ms(40)},
-	}
-	c := newClock(r.History, r.Duration)
-	view := newEvidenceView(r, c).explanation.View
-	require.Len(t, view.Bands, 3, "two leaders and the fault; n3 led later")
-	deposed, successor := view.Bands[0], view.Bands[1]
-	require.Equal(t, []string{"n1 · term 7", "n2 · term 8"}, []string{deposed.Text, successor.Text})
-	require.Less(t, deposed.Y, successor.Y)
-	require.Less(t, successor.Y, view.Bands[2].Y)
-	require.Less(t, successor.X+successor.Begun, deposed.EndingX(), "both certainly led from 2 to 3 ms")
-	require.Positive(t, deposed.Ending)
-	require.Zero(t, successor.Ending)
-
-	var lanes []int
-	for _, b := range timelineLeaders(r, c) {
-		lanes = append(lanes, b.Lane)
-	}
-	require.Equal(t, []int{0, 1, 0}, lanes)
-}
-
 func TestKeysStayOutOfTheHeadline(t *testing.T) {
 	const lost = "acknowledged writes of 2 keys are lost for good"
 	for summary, want := range map[string][2]string{

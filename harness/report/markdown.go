@@ -83,15 +83,15 @@ func MarkdownOfError(text string) string {
 
 // proofMarkdown lists the operations that show the violation.
 func (r Report) proofMarkdown() string {
-	e := newEvidenceView(r, newClock(r.History, r.Duration)).explanation
-	if e == nil || e.View == nil {
+	e := newEvidenceView(r, newClock(r.History, r.Duration), &nodeHistory{}).explanation // a list has no lanes
+	if e == nil || e.Proof == nil {
 		return ""
 	}
-	list := "\n" + textfmt.MarkdownCodeBlock(e.View.text())
-	if len(e.View.Table) > unfoldedOperations {
-		return textfmt.MarkdownCollapsible("The operations", list+textfmt.MarkdownParagraphs(e.View.Omitted))
+	list := "\n" + textfmt.MarkdownCodeBlock(e.Proof.text())
+	if len(e.Proof.Table) > unfoldedOperations {
+		return textfmt.MarkdownCollapsible("The operations", list+textfmt.MarkdownParagraphs(e.Proof.Omitted))
 	}
-	return "\nThe operations:\n" + list + textfmt.MarkdownParagraphs(e.View.Omitted)
+	return "\nThe operations:\n" + list + textfmt.MarkdownParagraphs(e.Proof.Omitted)
 }
 
 // faultsAndLogs lists the faults and the nodes' log lines at the time of the violation.

@@ -33,8 +33,8 @@ var (
 	// script returns the JavaScript that is inlined into the report.
 	script = sync.OnceValue(func() string {
 		return "(() => {\n\"use strict\";\n" + asset(
-			"data.js", "view.js", "paint.js", "timeline.js", "charts.js", "details.js", "motion.js", "input.js", "share.js",
-			"trace.js", "scale.js", "lamport.js", "arrows.js", "walk.js", "main.js",
+			"data.js", "view.js", "paint.js", "lanes.js", "timeline.js", "charts.js", "details.js", "motion.js", "input.js",
+			"share.js", "trace.js", "scale.js", "lamport.js", "arrows.js", "walk.js", "main.js",
 		) + "})();\n"
 	})
 )
@@ -63,6 +63,7 @@ type page struct {
 	Subject      []fact // the run in one line
 	Banner       banner
 	Explanation  *explanation
+	Failure      *violationView // the lanes of a violation that has no Explanation
 	Recorded     *factsView
 	Promise      string
 	Judged       string
@@ -72,7 +73,9 @@ type page struct {
 	Empty        bool   // there is nothing to draw
 	Located      bool   // the violation is in the drawing
 	Drawn        string // describes the omitted operations
-	Tones        []kindLegend
+	HasLanes     bool
+	LaneLegend   []stripeStyle
+	LaneNotes    []string
 	Functions    []kindLegend
 	HasTimes     bool
 	Notes        []string
@@ -146,9 +149,10 @@ type pageData struct {
 	End        int64          `json:"end"`   // end of the axis, in microseconds
 	Timed      bool           `json:"timed"` // if false, times are event positions multiplied by 10^6
 	Rows       []string       `json:"rows"`
-	Kinds      []string       `json:"kinds"` // fault kinds; each has a row in the timeline
-	Faults     []faultData    `json:"faults"`
-	Leaders    []leaderBand   `json:"leaders"`
+	Lanes      []lane         `json:"lanes"`
+	Cuts       []cut          `json:"cuts"`
+	Styles     []stripeStyle  `json:"styles"`
+	Faults     []faultData    `json:"faults"` // for the message diagram
 	Measures   *measures      `json:"measures"`
 	Violation  *violationData `json:"violation"`
 	Operations operations     `json:"operations"`
@@ -156,12 +160,11 @@ type pageData struct {
 }
 
 type faultData struct {
-	Kind string `json:"kind"`
-	Tone int    `json:"tone"`
-	Text string `json:"text"`
-	From int64  `json:"from"`
-	Seen int64  `json:"seen"` // when the fault was confirmed active
-	To   int64  `json:"to"`
+	Kind  string      `json:"kind"`
+	Class stripeClass `json:"class"`
+	Text  string      `json:"text"`
+	From  int64       `json:"from"`
+	To    int64       `json:"to"`
 }
 
 // violationData tells the page's scripts where the violation is in the timeline. The field Core lists the
@@ -179,8 +182,9 @@ type violationData struct {
 // newPage builds the page for r, except for the drawn operations. The draw method adds those.
 func newPage(r Report) *page {
 	c := newClock(r.History, r.Duration)
-	e := newEvidenceView(r, c)
 	sum := newTotals(r, c)
+	nodes := newNodeHistory(r, c, sum.answers)
+	e := newEvidenceView(r, c, nodes)
 	p := &page{
 		Title:        clip(cmp.Or(r.Name, "Run"), nameRunes),
 		Promise:      clipProse(r.Promise, sentenceRunes),
@@ -214,6 +218,9 @@ func newPage(r Report) *page {
 	if p.Explanation != nil && p.Explanation.Lead != "" && strings.HasPrefix(p.Banner.Reason, p.Explanation.Lead) {
 		p.Banner.Reason = "" // the explanation right below starts with the same sentence
 	}
+	if p.Explanation == nil {
+		p.Failure = newFailureView(r, c, nodes)
+	}
 	if r.Verdict.Status == checker.Invalid {
 		p.Paste = Markdown(r)
 	}
@@ -221,9 +228,10 @@ func newPage(r Report) *page {
 		p.Figures = append(p.Figures, Figure{clip(f.Name, nameRunes), clip(f.Value, nameRunes), clip(f.Remark, errorRunes)})
 	}
 	p.describeRun(r, sum)
-	p.data = pageData{End: c.end, Timed: c.timed, Measures: sum.measures.read(), Leaders: timelineLeaders(r, c)}
+	p.data = pageData{End: c.end, Timed: c.timed, Measures: sum.measures.read(), Styles: stripeStyles}
 	p.Functions = functionLegend(r.History.Ops)
-	p.addFaults(r)
+	p.addLanes(r, nodes)
+	p.addFaults(r, nodes)
 	p.addLeaders(r.History.Leaders)
 	if p.Trace != nil {
 		p.data.Trace = &p.Trace.data
@@ -314,20 +322,41 @@ func (p *page) Style() template.CSS { return template.CSS(Style) }
 // Script returns the page's JavaScript.
 func (p *page) Script() template.JS { return template.JS(script()) }
 
-// addFaults adds the faults to the drawing and to the table.
-func (p *page) addFaults(r Report) {
+// Styles lists the patterns that the page's drawings and legends refer to.
+func (p *page) Styles() []stripeStyle { return stripeStyles }
+
+// addLanes adds the nodes' lanes to the drawing of the whole run.
+func (p *page) addLanes(r Report, nodes *nodeHistory) {
+	stripes := nodes.stripes
+	if len(stripes) > maxStripes {
+		p.LaneNotes = append(p.LaneNotes,
+			"Faults and leaders from "+p.clock.stamp(stripes[maxStripes].From, 3)+" on are not drawn.")
+		stripes = stripes[:maxStripes]
+	}
+	if nodes.omitted > 0 {
+		p.LaneNotes = append(p.LaneNotes, truncationNote(maxLanes+nodes.omitted, maxLanes, "node"))
+	}
+
+	// Among the faults of a whole run, the leaders are easier to follow on a track of their own.
+	hasLeaders := slices.ContainsFunc(stripes, func(s stripe) bool { return s.Class == classLeader })
+	p.data.Lanes, p.data.Cuts = arrangeLanes(nodes.nodes, stripes, !hasLeaders), nodes.cuts(r, p.clock)
+	p.HasLanes, p.LaneLegend = len(p.data.Lanes) > 0, stylesOf(stripes)
+}
+
+// addFaults adds the faults to the table, and to the message diagram.
+func (p *page) addFaults(r Report, nodes *nodeHistory) {
 	spans := r.History.Faults
 	p.FaultNote = truncationNote(len(spans), maxFaults, "fault")
-	for _, s := range spans[:min(len(spans), maxFaults)] {
-		from, to := p.clock.span(s)
-		to = max(to, r.Restarted[s.From].Microseconds())
-		seen, _ := p.clock.span(s.Certain())
-		kind := clip(s.Kind, 24)
-		p.data.Faults = append(p.data.Faults, faultData{
-			Kind: kind, Tone: toneOf(s.Kind), Text: clip(s.Text, nameRunes), From: from, Seen: seen, To: to,
-		})
+	for i, s := range spans[:min(len(spans), maxFaults)] {
+		from, _ := p.clock.span(s)
+		to := nodes.faultEnds[i]
+		kind, class, text := clip(s.Kind, kindRunes), r.lookOf(s.Kind).class, clip(s.Text, nameRunes)
+		if p.Trace != nil {
+			p.data.Faults = append(p.data.Faults, faultData{Kind: kind, Class: class, Text: text, From: from, To: to})
+		}
+
 		row := faultRow{
-			Kind: kind, Tone: toneClass(s.Kind), What: clip(s.Text, nameRunes),
+			Kind: kind, What: text,
 			From: p.clock.stamp(from, 3), To: p.clock.stamp(to, 3), Lasted: latency(to - from),
 		}
 		if s.To == history.Never || slices.Contains(r.Lasting, s.Kind) {
@@ -337,15 +366,6 @@ func (p *page) addFaults(r Report) {
 			row.Lasted = ""
 		}
 		p.Faults = append(p.Faults, row)
-		p.addKind(kind, toneClass(s.Kind))
-	}
-}
-
-// addKind gives a fault kind a row in the timeline and an entry in the legend, unless it has them already.
-func (p *page) addKind(shown, class string) {
-	if !slices.Contains(p.data.Kinds, shown) && len(p.data.Kinds) < maxKinds {
-		p.data.Kinds = append(p.data.Kinds, shown)
-		p.Tones = append(p.Tones, kindLegend{shown, class})
 	}
 }
 

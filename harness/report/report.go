@@ -76,9 +76,15 @@ type Report struct {
 	// Leaderships lists the periods in which each node believed that it was the leader. If the list is empty,
 	// the page draws History.Leaders instead.
 	Leaderships []Leadership
-	// Restarted holds the time by which all nodes of a crash had answered again, by the fault's Span.From. The
-	// fault's band lasts until then.
+	// AnsweredPolls lists the status polls that a node answered. A crashed node is drawn as down until it answers a poll
+	// or a client again.
+	AnsweredPolls []NodePeriod
+	// Restarted may hold a later time for the nodes of a crash, by the fault's Span.From.
 	Restarted map[int]time.Duration
+	// Downtimes lists the periods in which a node was down although no fault kept it down.
+	Downtimes []NodePeriod
+	// CrashKinds lists the user's own kinds of fault that end their targets' processes.
+	CrashKinds []string
 	// Diagnosis is the result of "senkei why", or nil.
 	Diagnosis *diagnosis.Diagnosis
 	// Trace is nil if no messages were traced.
@@ -95,6 +101,12 @@ type Report struct {
 	Figures []Figure
 	// FuncNames replaces the names of the operations, for a system whose users know them by other names.
 	FuncNames map[history.Func]string
+}
+
+// NodePeriod is a stretch of time that concerns one node.
+type NodePeriod struct {
+	Node     history.NodeID
+	From, To time.Duration
 }
 
 // Figure is a measurement by which a run is graded.

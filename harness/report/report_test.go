@@ -25,8 +25,8 @@ import (
 // samples holds the pages under test. With -artifacts they are saved for manual inspection.
 var samples = map[string]func() Report{
 	"stale read": staleRead, "valid": validRun, "unknown": undecidedRun, "by hand": byHand, "hostile": hostile,
-	"empty":          func() Report { return Report{} },
-	"leader cut off": leaderCutOff, "crowded": func() Report { return crowded(3000) },
+	"empty":      func() Report { return Report{} },
+	"long proof": longProof, "leader cut off": leaderCutOff, "crowded": func() Report { return crowded(3000) },
 }
 
 // attack is text that would do harm if it became markup, script or style.

@@ -24,7 +24,7 @@ const (
 	maxFuncs   = 50
 )
 
-type faultRow struct{ Kind, Tone, What, From, To, Lasted string }
+type faultRow struct{ Kind, What, From, To, Lasted string }
 
 type leaderRow struct {
 	At, Node string

@@ -15,6 +15,7 @@ import (
 // Limits on the length in runes of each kind of text on the page. Values, errors and names come from the system under
 // test and may be of any size.
 const (
+	kindRunes     = 24
 	nameRunes     = 80
 	valueRunes    = 64
 	errorRunes    = 160

@@ -15,11 +15,15 @@ type totals struct {
 	sum        tally
 	measures   *meter
 	reasons    errorCounts
+	answers    *nodeAnswers
 }
 
 // newTotals counts all operations of r.
 func newTotals(r Report, c clock) totals {
-	t := totals{functions: map[string]*tally{}, measures: newMeter(len(r.History.Ops), c), reasons: errorCounts{}}
+	t := totals{
+		functions: map[string]*tally{}, measures: newMeter(len(r.History.Ops), c), reasons: errorCounts{},
+		answers: newNodeAnswers(r, c),
+	}
 	for key, ops := range r.all() {
 		if key != "" || len(ops) == 0 || ops[0].In.F != history.Txn {
 			t.keys++
@@ -30,6 +34,7 @@ func newTotals(r Report, c clock) totals {
 			t.sum.add(&ops[i])
 			t.measures.add(&ops[i])
 			t.reasons.add(&ops[i])
+			t.answers.add(&ops[i])
 		}
 	}
 	return t

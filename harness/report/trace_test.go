@@ -21,7 +21,7 @@ import (
 // diagramOf builds a report's diagram as its page does.
 func diagramOf(r Report) *diagram {
 	c := newClock(r.History, r.Duration)
-	return newDiagram(r, c, newEvidenceView(r, c).marked)
+	return newDiagram(r, c, newEvidenceView(r, c, &nodeHistory{}).marked)
 }
 
 // events returns the trace's events, with all rows shown.

@@ -17,29 +17,28 @@ import (
 
 // This file lays out the drawing of a core, which is the small set of operations that proves a violation (see
 // checker.Core). The culprit is the operation whose completion exposed the violation. Each operation is drawn as a bar.
-// Faults and leaders are drawn as bands above the bars.
+// The nodes' lanes lie below the bars, and show the faults and the leaders.
 
 // violationView is the layout, in pixels, of the few operations that demonstrate a violation. It is
 // computed here instead of in the browser, so that it works without scripts and in print.
 type violationView struct {
-	Width, Height         float64
-	Left, Right, Top, End float64 // edges of the plot; End is the bottom, where the axis is
-	Rows                  []viewRow
-	Bars                  []viewBar
-	Bands                 []viewBand // faults and leaders, above the rows
-	Ticks                 []viewTick
-	Causes                []viewCause // the edges of the dependency cycle between transactions
-	Table                 []coreRow
-	Omitted               string // notes for the reader on the operations that are not drawn
-	Timed                 bool
-	Numbers, Crosses      bool // some bar has such a badge
-	SplitClients          bool // some client has several rows
-	Begun                 bool // some fault band has a pale left end: its injection took time
-	Restarting            bool // some fault band has a pale right end: its nodes took time to come back
-	OwnViews              bool // each leader band shows when that node itself believed that it led
-	BetweenPolls          bool // some leader band has a pale end: the role changed between two polls
-	Transactions          bool // one row per transaction instead of one per client
-	Crowded               bool // the labels would be illegible, so a list is shown instead
+	Width, Height    float64
+	Left, Right, End float64 // edges of the plot; End is the bottom, where the axis is
+	Rows             []viewRow
+	Bars             []viewBar
+	Lanes            []viewLane
+	Legend           []stripeStyle // of the lanes
+	Ticks            []viewTick
+	Causes           []viewCause // the edges of the dependency cycle between transactions
+	Table            []coreRow
+	Omitted          string // notes for the reader on the operations and nodes that are not drawn
+	Timed            bool
+	Numbers, Crosses bool // some bar has such a badge
+	SplitClients     bool // some client has several rows
+	HasPale          bool // some stripe has an uncertain part
+	HasAnswers       bool // some lane has marks for its node's answers
+	Transactions     bool // one row per transaction instead of one per client
+	Crowded          bool // the labels would be illegible, so a list is shown instead
 }
 
 type viewRow struct {
@@ -54,16 +53,6 @@ type viewBar struct {
 	Badge      string // place in the legal order, or "✕" if refused
 	Label      string
 	LabelX     float64
-}
-
-type viewBand struct {
-	X, Y, W, H float64
-	Begun      float64 // width of the pale left end, before the fault or the leadership was confirmed
-	Ending     float64 // width of the pale right end, after the node was last seen to lead, or its restart began
-	Tone       string  // "fault-0" … or "leader"
-	Name, Text string
-	TextX      float64
-	Shade      bool // whether the rows below the band are shaded
 }
 
 type viewTick struct {
@@ -81,15 +70,14 @@ type coreRow struct {
 }
 
 const (
-	viewWidth    = 1208.0
-	viewGutter   = 128.0
-	viewBarH     = 28.0
-	viewRowH     = 46.0
-	viewBandH    = 24.0
-	maxViewOps   = 30
-	minViewOps   = 8
-	maxViewBands = 8
-	charWidth    = 7.4 // width of one character of the 12 px monospaced font
+	viewWidth   = 1208.0
+	viewGutter  = 128.0
+	viewBarH    = 28.0
+	viewRowH    = 36.0
+	maxViewOps  = 30
+	minViewOps  = 8
+	maxUnfolded = 5   // a proof of so few operations is shown whole at once
+	charWidth   = 7.4 // width of one character of the 12 px monospaced font
 )
 
 // opsToShow returns at most limit operations of e's picture, in invocation order.
@@ -115,87 +103,107 @@ func trueFirst(a, b bool) int {
 // viewBuilder holds the working state for laying out a violationView.
 type viewBuilder struct {
 	*violationView
-	ops    []history.Op
-	bands  []band
-	badges map[int]string
-	core   *checker.Core
-	report Report
-	clock  clock
-	axis   eventAxis
-	lo, hi int // history positions of the first and the last drawn event
+	ops     []history.Op
+	nodes   *nodeHistory
+	stripes []stripe // those of the drawn time
+	badges  map[int]string
+	core    *checker.Core
+	report  Report
+	clock   clock
+	axis    eventAxis
+	lo, hi  int // history positions of the first and the last drawn event
 
 	decimals int // decimal places of a second needed to distinguish the events
 }
 
-// newViolationView lays out the drawing of e, which must be a result of [violation.Shown].
-// It returns nil if e has no operations.
-func newViolationView(e *checker.Core, r Report, c clock) *violationView {
+// newViolationViews lays out the drawings of e, which must be a result of [violation.Shown]. The first has the
+// operations that the explanation names, so that it fits on the first screen. The second has the whole proof. If that is
+// short, both results are the same. They are nil if e has no operations.
+func newViolationViews(e *checker.Core, r Report, c clock, nodes *nodeHistory) (named, proof *violationView) {
 	if len(e.Ops) == 0 {
-		return nil
+		return nil, nil
 	}
-	view := layOutCore(e, r, c, maxViewOps)
+	layOut := func(limit int, isProof bool) *violationView {
+		v := viewBuilder{
+			violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: opsToShow(e, limit),
+			core: e, report: r, clock: c, nodes: nodes,
+		}
+		if isProof {
+			v.describeProof()
+		}
+		return v.draw()
+	}
+
 	// If the evidence was not minimized, it holds every operation from the start of the history up to the
 	// violation. The early ones rarely matter, so drop them until the drawing is legible.
-	for limit := maxViewOps - 1; r.CoreIsPrefix && view.Crowded && limit >= minViewOps; limit-- {
-		view = layOutCore(e, r, c, limit)
+	proof = layOut(maxViewOps, true)
+	for limit := maxViewOps - 1; r.CoreIsPrefix && proof.Crowded && limit >= minViewOps; limit-- {
+		proof = layOut(limit, true)
 	}
-	return view
+
+	// Each transaction of a cycle is needed to close it, and the reason for a broken session names all its operations.
+	isAllNamed := len(e.Cast) > 0 || e.Picture.Separate
+	isShort := len(proof.Bars) <= maxUnfolded && !proof.Crowded
+	count := countNamed(e)
+	if isAllNamed || isShort || count >= len(proof.Bars) {
+		return proof, proof
+	}
+	return layOut(count, false), proof
 }
 
-// layOutCore lays out at most limit operations of a core, which must not be empty.
-func layOutCore(e *checker.Core, r Report, c clock, limit int) *violationView {
-	s := viewBuilder{
-		violationView: &violationView{Timed: c.timed, Transactions: len(e.Cast) > 0}, ops: opsToShow(e, limit),
-		core: e, report: r, clock: c,
+// countNamed returns how many operations at the head of [violation.Listed] the explanation is about.
+func countNamed(e *checker.Core) int {
+	named := map[int]bool{e.Culprit.ID: true}
+	for _, op := range slices.Concat(e.Named, e.Picture.Origins) {
+		named[op.ID] = true
 	}
 
-	// Evidence that has no picture of its own lacks the answers that came after the violation.
-	for i, op := range s.ops {
-		if whole, found := s.recorded(op); found && op.Outcome == history.Unknown && whole.Outcome == history.OK {
-			s.ops[i] = whole
-		}
+	// The evidence of an early release names none.
+	if len(named) == 1 {
+		return maxUnfolded
+	}
+	return len(named)
+}
+
+// describeProof adds the badges and notes that hold only for a drawing of the whole proof.
+func (v *viewBuilder) describeProof() {
+	v.assignBadges()
+	for _, note := range clipAll(v.core.Picture.Notes, sentenceRunes, maxNotes) {
+		v.addNote(note)
 	}
 
-	notes := clipAll(e.Picture.Notes, sentenceRunes, maxNotes)
-	if drawn, all := len(s.ops), len(e.Ops)+len(e.Picture.Origins); drawn < all {
+	if drawn, all := len(v.ops), len(v.core.Ops)+len(v.core.Picture.Origins); drawn < all {
 		whole := "core"
-		if r.CoreIsPrefix {
+		if v.report.CoreIsPrefix {
 			whole = "prefix"
 		}
-		notes = append(notes, fmt.Sprintf("%s of %s operations of the %s are drawn.",
-			textfmt.Number(drawn), textfmt.Number(all), whole))
+		v.addNote(fmt.Sprintf("%s of %s operations of the %s are drawn.", textfmt.Number(drawn), textfmt.Number(all), whole))
 	}
-	s.Omitted = strings.Join(notes, " ")
-	s.assignBadges()
-	s.findBounds()
-	leaders := r.History.Leaders
-	if len(r.leaderships(c)) > 0 {
-		leaders = nil // drawLeaderships shows when each node believed that it led instead
-	}
-	s.bands = s.viewBands(leaders, s.faults())
-	s.layout()
-	s.drawBands()
-	if s.Transactions {
-		s.drawTransactions()
-	} else {
-		s.drawRows()
-	}
-	s.drawTicks()
-	return s.violationView
 }
 
-// faults returns the faults to draw: those of the core, and any others of that time. A fault on another node may explain a
-// change of leader.
-func (v *viewBuilder) faults() []history.Span {
-	faults := slices.Clone(v.core.Faults)
-	for _, f := range v.report.History.Faults {
-		isListed := slices.ContainsFunc(faults, func(listed history.Span) bool { return listed.From == f.From })
-		if v.isInView(f) && !isListed && len(faults) < maxViewBands {
-			faults = append(faults, f)
+func (v *viewBuilder) addNote(sentence string) {
+	v.Omitted = strings.TrimSpace(v.Omitted + " " + sentence)
+}
+
+// draw lays out v.ops, which must not be empty, and the lanes of their time.
+func (v *viewBuilder) draw() *violationView {
+	// Evidence that has no picture of its own lacks the answers that came after the violation.
+	for i, op := range v.ops {
+		if whole, found := v.recorded(op); found && op.Outcome == history.Unknown && whole.Outcome == history.OK {
+			v.ops[i] = whole
 		}
 	}
-	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.From, b.From) })
-	return faults
+
+	v.findBounds()
+	v.layout()
+	if v.Transactions {
+		v.drawTransactions()
+	} else {
+		v.drawRows()
+	}
+	v.drawLanes()
+	v.drawTicks()
+	return v.violationView
 }
 
 // assignBadges chooses the badge to show on each operation's bar.
@@ -240,12 +248,11 @@ func (v *viewBuilder) layout() {
 			needs = append(needs, minDistance{op.Invoke, end, v.barWidth(op)})
 		}
 	}
-	for _, b := range v.bands {
-		events = append(events, b.events...)
-		if b.tone == "leader" && b.from < b.to {
-			needs = append(needs, minDistance{b.from, b.to, textWidth(b.text) + 18})
-		}
-	}
+
+	byTime := func(a, b event) int { return cmp.Compare(a.us, b.us) }
+	v.selectStripes(slices.MinFunc(events, byTime).us, slices.MaxFunc(events, byTime).us)
+	events = append(events, v.stripeEvents()...)
+
 	v.Left = viewGutter
 	v.axis = newEventAxis(events, needs, v.Left+22, viewWidth-v.Left-70)
 	for v.decimals = 3; v.decimals < 6 && v.hasAmbiguousTimes(v.decimals); v.decimals++ {
@@ -374,17 +381,6 @@ func textWidth(s string) float64 {
 // Span is the width of the plot.
 func (v *violationView) Span() float64 { return v.Right - v.Left }
 
-// Lines returns the bands, grouped by the horizontal line on which they are drawn.
-func (v *violationView) Lines() (lines [][]viewBand) {
-	for i, b := range v.Bands {
-		if i == 0 || b.Y != v.Bands[i-1].Y {
-			lines = append(lines, nil)
-		}
-		lines[len(lines)-1] = append(lines[len(lines)-1], b)
-	}
-	return lines
-}
-
 // Why returns the text that explains one edge of a dependency cycle: the edge from the nth transaction to the
 // next.
 func (v *violationView) Why(n int) string {
@@ -400,19 +396,6 @@ func (v *violationView) Why(n int) string {
 
 // Add returns a coordinate plus an offset.
 func (v *violationView) Add(coordinate, offset float64) float64 { return coordinate + offset }
-
-// A fault or a leadership is drawn as a horizontal band. The band is solid where the fault or leadership was
-// certainly in effect, and pale at the ends, where we are not sure. SolidWidth returns the width of the solid
-// part.
-func (b viewBand) SolidWidth() float64 { return max(b.W-b.Begun-b.Ending, 0) }
-
-// The drawing shows each fault or period of leadership as a horizontal band. The right end of the band is pale
-// if we are not sure when the period ended. EndingX returns the x coordinate at which the band turns pale.
-func (b viewBand) EndingX() float64 { return b.X + b.W - b.Ending }
-
-// ShadeHeight returns the height of the shaded rectangle that shows which operations ran during a fault or a
-// leadership. The rectangle reaches from the top of b, the band that labels it, down to the time axis.
-func (v *violationView) ShadeHeight(b viewBand) float64 { return v.End - b.Y }
 
 // OpenPath returns the SVG path that outlines the bar of an operation that never completed. The outline is
 // open on the right.

@@ -17,7 +17,7 @@ func (v *viewBuilder) drawRows() {
 		node    history.NodeID
 	}
 	rows := map[session]float64{}
-	y := v.Top
+	var y float64
 	for _, op := range v.ops {
 		s := session{op.Process, op.Node}
 		if _, ok := rows[s]; !ok {
@@ -29,8 +29,7 @@ func (v *viewBuilder) drawRows() {
 		}
 		v.drawBar(op, rows[s])
 	}
-	v.End = y + 8
-	v.Height = v.End + 34
+	v.End = y + 6
 }
 
 // row returns the row at height y for op's process, labelled with the client and the node.

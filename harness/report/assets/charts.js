@@ -59,7 +59,6 @@ function paintLatency(ctx, plot, state) {
   plot.grid(bottom, true);
   paintScale(ctx, plot, marks, y);
   plot.inside(() => {
-    plot.shading(bottom);
     const points = pointsIn(run, view);
     const m = run.measures;
     ctx.globalAlpha = points ? 0.45 : 1;
@@ -194,7 +193,6 @@ function paintRate(ctx, plot) {
   plot.grid(bottom, true);
   paintScale(ctx, plot, marks, y);
   plot.inside(() => {
-    plot.shading(bottom);
     paintStacks(ctx, plot, y);
     plot.violationLine(bottom);
   });
@@ -223,12 +221,6 @@ function paintOverview(ctx, plot) {
   const { run, view } = plot;
   const whole = (us) => plot.left + (us / run.end) * (plot.right - plot.left);
   const bottom = plot.height - 2;
-  ctx.globalAlpha = 0.35;
-  for (const f of run.faults) {
-    ctx.fillStyle = colours["fault-" + f.tone];
-    ctx.fillRect(whole(f.from), 0, Math.max(whole(f.to) - whole(f.from), 1), bottom);
-  }
-  ctx.globalAlpha = 1;
   const m = run.measures, top = m && rateTop(run);
   ctx.fillStyle = colours.dense;
   for (let i = 0; m && i < m.ok.length; i++) {
@@ -240,7 +232,7 @@ function paintOverview(ctx, plot) {
     const x = whole(run.violation.at);
     ctx.fillRect(x - 1, 0, 2, bottom);
   }
-  plot.text("overview", 0, plot.height / 2, { font: "12px" });
+  plot.text(plot.isNarrow ? "all" : "overview", 0, plot.height / 2, { font: "12px" });
   const x0 = whole(view.from), x1 = whole(view.to);
   ctx.fillStyle = colours.card;
   ctx.globalAlpha = 0.6;

@@ -48,8 +48,8 @@ async function load() {
   run.ops = ops;
   run.tables = tables;
   run.faults ??= [];
-  run.leaders ??= [];
-  run.kinds ??= [];
+  run.lanes ??= [];
+  run.cuts ??= [];
   if (run.violation) run.violation.core ??= [];
   run.every = byRow(ops, run.rows ?? [], (i) => tables.processes[ops.process[i]][1]);
   fold(run, () => true);

@@ -43,14 +43,6 @@ function opDetails(run, i) {
   return [opLabel(run, i), rows];
 }
 
-function spanDetails(run, f) {
-  return [f.kind, [["what", f.text], ["began", stamp(run, f.from, 1000)], ["confirmed", f.seen > f.from ? stamp(run, f.seen, 1000) : ""], ["to", stamp(run, f.to, 1000)], ["lasted", run.timed ? latencyText(f.to - f.from) : ""]]];
-}
-
-function leaderDetails(run, l) {
-  return ["leader " + l.text, [["seen at", stamp(run, l.seen, 1000)], ["until", stamp(run, l.lastSeen, 1000)]]];
-}
-
 function bucketDetails(run, i) {
   const m = run.measures, from = i * m.width;
   const rate = (name) => rateText(perSecond(run, m[name][i])) + "/s";

@@ -47,10 +47,8 @@ class Input extends Motion {
       if (id === "ops") {
         const i = opAt(plot, this.state, x, y);
         if (i >= 0) found = opDetails(this.run, i);
-      } else if (id === "faults") {
-        const { fault, leader } = bandAt(plot, x, y);
-        if (fault) found = spanDetails(this.run, fault);
-        else if (leader) found = leaderDetails(this.run, leader);
+      } else if (id === "lanes") {
+        found = stripeDetails(plot, x, y);
       } else {
         found = bucketDetails(this.run, bucketAt(plot, x));
       }

@@ -1,6 +1,7 @@
 // The space-time diagram: one row a client or node, time to the right, messages as
 // slanted arrows, and on each row what became of its node.
 
+const BAND = 20; // height of a row of faults
 const BAR = 18; // height of what lies on a row
 const ROW = BAR + 3; // of a client's operations and the margins that they have elsewhere
 
@@ -57,7 +58,7 @@ function paintSpaceTime(ctx, plot) {
   const { run, state } = plot;
   if (plot.tops) plot.text("faults", 0, 2 + BAND / 2, { font: "12px" });
   for (const row of plot.rows) {
-    plot.text(fitted(row.name, GUTTER - 10, 7), 0, row.y, { font: "13px", weight: "600", colour: "ink" });
+    plot.text(fitted(row.name, plot.left - 10, 7), 0, row.y, { font: "13px", weight: "600", colour: "ink" });
   }
   plot.grid(plot.bottom, true);
   plot.inside(() => {
@@ -86,7 +87,7 @@ function paintFaultBands(ctx, plot) {
   faults.forEach((f, i) => {
     const x0 = Math.max(plot.x(f.from), plot.left), x1 = Math.min(plot.x(f.to), plot.right), y = 2 + f.line * BAND;
     if (x1 < plot.left || x0 > plot.right) return;
-    ctx.fillStyle = colours["fault-" + f.tone];
+    ctx.fillStyle = colours[f.class + "-line"];
     ctx.globalAlpha = Number(colours.shade);
     ctx.fillRect(x0, y, Math.max(x1 - x0, 1), plot.bottom - y);
     ctx.globalAlpha = Number(colours.band);
@@ -134,7 +135,7 @@ const markers = {
   follower: { colour: "soft", path: (p) => p.arc(0, 0, 4.5, 0, 7) },
   crash: { colour: "culprit", path: (p) => cross(p, 0, 0, 6), bold: true },
   restart: { colour: "client", path: (p) => { p.moveTo(-4, -5.5); p.lineTo(6, 0); p.lineTo(-4, 5.5); p.closePath(); }, fill: true },
-  pause: { colour: "fault-2", path: (p) => { p.rect(-5, -6, 3.5, 12); p.rect(1.5, -6, 3.5, 12); }, fill: true },
+  pause: { colour: "gap-line", path: (p) => { p.rect(-5, -6, 3.5, 12); p.rect(1.5, -6, 3.5, 12); }, fill: true },
   commit: { colour: "replication", path: (p) => { p.moveTo(-4.5, 3); p.lineTo(4.5, 3); p.lineTo(0, 10); p.closePath(); }, fill: true },
   fault: { colour: "ink", path: (p) => p.rect(-5, -5, 10, 10), fill: true },
   violation: { colour: "culprit", path: (p) => p.arc(0, 0, 8, 0, 7), fill: true },

@@ -33,12 +33,11 @@ function wholeRun(run) {
   const state = { key: -1, selected: -1 };
   document.getElementById("whole").hidden = false;
 
-  const bands = run.kinds.length + leaderLanes(run);
   const plots = [
     new Plot(run, view, "overview", 40, paintOverview),
-    new Plot(run, view, "faults", 4 + bands * BAND, paintFaults),
     new Plot(run, view, "ops", opsHeight(run), (ctx, plot) => paintOps(ctx, plot, state)),
   ];
+  if (run.lanes.length) plots.push(new Plot(run, view, "lanes", layOutLanes(run), paintLanes));
   if (run.measures) {
     plots.push(new Plot(run, view, "latency", 190, (ctx, plot) => paintLatency(ctx, plot, state)));
     plots.push(new Plot(run, view, "rate", 150, paintRate));

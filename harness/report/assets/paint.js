@@ -1,6 +1,6 @@
 // Canvases, colours and the time axis that all drawings share.
 
-const GUTTER = 122, MARGIN = 10;
+const GUTTER = 122, NARROW_GUTTER = 52, MARGIN = 10;
 
 let colours = {};
 
@@ -10,30 +10,38 @@ function readColours() {
   colours = new Proxy({}, {
     get: (cache, name) => cache[name] ??= css.getPropertyValue("--" + name).trim(),
   });
-  hatches.clear();
+  patterns.clear();
 }
 
-const hatches = new Map();
+const TILE = 6; // the width and height of a pattern
+const patterns = new Map();
+
+// tiled is the pattern of a name. The first time, paint draws one tile of it.
+function tiled(ctx, name, paint) {
+  const key = ctx.canvas.id + " " + name;
+  if (!patterns.has(key)) {
+    const tile = document.createElement("canvas");
+    tile.width = tile.height = TILE;
+    paint(tile.getContext("2d"));
+    patterns.set(key, ctx.createPattern(tile, "repeat"));
+  }
+  return patterns.get(key);
+}
 
 // hatch is the pattern of unknown outcomes.
 function hatch(ctx) {
-  if (!hatches.has(ctx)) {
-    const tile = document.createElement("canvas");
-    tile.width = tile.height = 6;
-    const t = tile.getContext("2d");
+  return tiled(ctx, "hatch", (t) => {
     t.fillStyle = colours["gap"];
-    t.fillRect(0, 0, 6, 6);
+    t.fillRect(0, 0, TILE, TILE);
     t.strokeStyle = colours["gap-line"];
     t.lineWidth = 1.6;
-    for (const shift of [-6, 0, 6]) {
+    for (const shift of [-TILE, 0, TILE]) {
       t.beginPath();
-      t.moveTo(shift, 6);
-      t.lineTo(shift + 6, 0);
+      t.moveTo(shift, TILE);
+      t.lineTo(shift + TILE, 0);
       t.stroke();
     }
-    hatches.set(ctx, ctx.createPattern(tile, "repeat"));
-  }
-  return hatches.get(ctx);
+  });
 }
 
 // Plot is one canvas on an axis that it shares with others. It draws itself with
@@ -64,7 +72,8 @@ class Plot {
     this.paint(this.ctx, this);
   }
 
-  get left() { return GUTTER; }
+  get isNarrow() { return this.width < 600; }
+  get left() { return this.isNarrow ? NARROW_GUTTER : GUTTER; }
   get right() { return this.width - MARGIN; }
   get perUnit() { return (this.right - this.left) / (this.view.to - this.view.from); }
   // along is the place on the view's axis at x.
@@ -88,9 +97,19 @@ class Plot {
     ctx.restore();
   }
 
-  text(text, x, y, { colour = "soft", align = "left", font = "11px", mono = false, weight = "" } = {}) {
+  setFont({ font = "11px", mono = false, weight = "" }) {
+    this.ctx.font = `${weight} ${font} ${colours[mono ? "mono" : "sans"]}`;
+  }
+
+  // measure is the width that text would write.
+  measure(text, style) {
+    this.setFont(style);
+    return this.ctx.measureText(text).width;
+  }
+
+  text(text, x, y, { colour = "soft", align = "left", ...style } = {}) {
     const { ctx } = this;
-    ctx.font = `${weight} ${font} ${colours[mono ? "mono" : "sans"]}`;
+    this.setFont(style);
     ctx.fillStyle = colours[colour];
     ctx.textAlign = align;
     ctx.textBaseline = "middle";
@@ -100,36 +119,24 @@ class Plot {
   // ticks are the round times in view.
   ticks() {
     const least = this.run.timed ? 1 : 1e6;
-    const step = Math.max(niceStep(90 / this.perUnit), least);
+    const step = Math.max(niceStep((this.isNarrow ? 64 : 80) / this.perUnit), least);
     const list = [];
     for (let n = Math.ceil(this.view.from / step); n * step <= this.view.to; n++) list.push({ us: n * step, step });
     return list;
   }
 
   // grid draws the vertical lines, and the times below them where there is an axis.
-  grid(bottom, labelled) {
+  grid(bottom, labelled, colour = "grid") {
     const { ctx } = this;
     for (const { us, step } of this.ticks()) {
       const x = Math.round(this.x(us)) + 0.5;
-      ctx.strokeStyle = colours.grid;
+      ctx.strokeStyle = colours[colour];
       ctx.beginPath();
       ctx.moveTo(x, 0);
       ctx.lineTo(x, bottom);
       ctx.stroke();
       if (labelled && x < this.right - 14) this.text(stamp(this.run, us, step), x, bottom + 11, { align: "center" });
     }
-  }
-
-  // shading shows the faults behind a drawing, and the violation across it.
-  shading(bottom) {
-    const { ctx, run } = this;
-    ctx.globalAlpha = Number(colours.shade);
-    for (const f of run.faults) {
-      if (f.to < this.since || f.from > this.until) continue;
-      ctx.fillStyle = colours["fault-" + f.tone];
-      ctx.fillRect(this.x(f.from), 0, Math.max(this.x(f.to) - this.x(f.from), 1), bottom);
-    }
-    ctx.globalAlpha = 1;
   }
 
   get violatedAt() { return this.run.violation?.at ?? this.run.trace?.brokenAt; }

@@ -15,25 +15,30 @@ function share() {
   });
 
   const drawing = document.querySelector(".violation-view svg");
-  if (!drawing) return;
-  document.getElementById("save").addEventListener("click", () => save(standalone(drawing), "violation.svg"));
+  document.getElementById("save")?.addEventListener("click", () => save(standalone(drawing), "violation.svg"));
 }
 
 // styled are the properties that the style sheet gives to parts of a drawing.
-const styled = ["fill", "fill-opacity", "stroke", "stroke-opacity", "stroke-width", "stroke-dasharray", "font-family", "font-size", "font-weight", "text-anchor", "paint-order"];
+const styled = ["fill", "fill-opacity", "stroke", "stroke-opacity", "stroke-width", "stroke-dasharray", "font-family", "font-size", "font-weight", "text-anchor", "paint-order", "opacity", "stroke-linejoin"];
 
-// standalone is a drawing that needs no style sheet.
-function standalone(drawing) {
-  const copy = drawing.cloneNode(true), parts = copy.querySelectorAll("*");
-  drawing.querySelectorAll("*").forEach((part, i) => {
+// withStyles is a copy of an element that needs no style sheet.
+function withStyles(element) {
+  const copy = element.cloneNode(true), parts = copy.querySelectorAll("*");
+  element.querySelectorAll("*").forEach((part, i) => {
     const style = getComputedStyle(part);
     for (const name of styled) parts[i].setAttribute(name, style.getPropertyValue(name).replaceAll('"', "'"));
     parts[i].removeAttribute("class");
   });
+  return copy;
+}
+
+// standalone is a drawing that needs nothing of the page.
+function standalone(drawing) {
+  const copy = withStyles(drawing);
   const { width, height } = drawing.viewBox.baseVal;
   const ground = document.createElementNS(drawing.namespaceURI, "rect");
   for (const [name, value] of Object.entries({ width, height, fill: getComputedStyle(drawing.closest(".card")).backgroundColor })) ground.setAttribute(name, value);
-  copy.prepend(ground);
+  copy.prepend(withStyles(document.querySelector("#patterns defs")), ground);
   return new XMLSerializer().serializeToString(copy);
 }
 

@@ -1,66 +1,10 @@
-// Faults, leaders and operations as bars.
-
-const BAND = 20; // height of a row of faults
+// Operations as bars.
 
 // fitted cuts a text to a width, in characters of about six pixels.
 function fitted(text, width, size = 6.3) {
   const room = Math.floor(width / size);
   if (text.length <= room) return text;
   return room < 4 ? "" : text.slice(0, room - 1) + "…";
-}
-
-// leaderLanes is the number of rows that the leader bands take.
-const leaderLanes = (run) => run.leaders.reduce((n, l) => Math.max(n, l.lane + 1), 0);
-
-// bandAt is the fault or the leader at a point of the faults plot.
-function bandAt(plot, x, y) {
-  const { run } = plot;
-  const row = Math.floor((y - 2) / BAND), us = plot.time(x), slack = 3 / plot.perUnit;
-  const hit = (s) => us >= s.from - slack && us <= s.to + slack;
-  if (row < run.kinds.length) return { fault: run.faults.findLast((f) => f.kind === run.kinds[row] && hit(f)) };
-  return { leader: run.leaders.findLast((l) => l.lane === row - run.kinds.length && us >= l.from && us <= l.to) };
-}
-
-function paintFaults(ctx, plot) {
-  const { run } = plot;
-  run.kinds.forEach((kind, i) => plot.text(kind, 0, 2 + i * BAND + BAND / 2, { font: "12px" }));
-  const bounds = (s) => [Math.max(plot.x(s.from), plot.left), Math.min(plot.x(s.to), plot.right)];
-  const row = (y, s, fill, alpha) => {
-    const [x0, x1] = bounds(s);
-    if (x1 < plot.left || x0 > plot.right) return;
-    ctx.globalAlpha = alpha;
-    ctx.fillStyle = fill;
-    ctx.fillRect(x0, y + 1, Math.max(x1 - x0 - 1, 2), BAND - 3);
-    ctx.globalAlpha = 1;
-  };
-  const label = (y, s, text, room) => {
-    const [x0, x1] = bounds(s);
-    if (x1 < plot.left || x0 > plot.right) return;
-    plot.text(fitted(text, Math.min(plot.x(room), plot.right) - x0 - 12), x0 + 6, y + BAND / 2, { colour: "ink" });
-  };
-  plot.inside(() => {
-    plot.grid(plot.height, false);
-    run.kinds.forEach((kind, k) => {
-      const spans = run.faults.filter((f) => f.kind === kind);
-      // A text may run on until the next fault of its kind begins.
-      spans.forEach((f, i) => {
-        const colour = colours["fault-" + f.tone], alpha = Number(colours.band);
-        if (f.seen > f.from) row(2 + k * BAND, { from: f.from, to: f.seen }, colour, alpha * 0.45);
-        row(2 + k * BAND, { from: f.seen, to: f.to }, colour, alpha);
-        label(2 + k * BAND, f, f.text, spans[i + 1]?.from ?? run.end);
-      });
-    });
-    for (const l of run.leaders) {
-      const y = 2 + (run.kinds.length + l.lane) * BAND;
-      row(y, l, colours.leads, 0.45);
-      if (l.lastSeen > l.seen) row(y, { from: l.seen, to: l.lastSeen }, colours.leads, 1);
-      label(y, l, l.text, l.to);
-    }
-    plot.violationLine(plot.height);
-  });
-  for (let lane = 0; lane < leaderLanes(run); lane++) {
-    plot.text("leader", 0, 2 + (run.kinds.length + lane) * BAND + BAND / 2, { font: "12px" });
-  }
 }
 
 // rowHeight keeps many clients on the screen and few of them readable.
@@ -72,16 +16,21 @@ const AXIS = 24; // below the bars
 
 const opsHeight = (run) => Math.round(run.rows.length * rowHeight(run)) + AXIS;
 
+// rowLabel names a row. On a narrow screen, the client's number must do.
+function rowLabel(plot, row) {
+  const label = plot.isNarrow ? row.label.replace(/^(client|process) /, "") : row.label;
+  return fitted(label, plot.left - 6, 6);
+}
+
 function paintOps(ctx, plot, state) {
   const { run } = plot;
   const h = rowHeight(run), bottom = plot.height - AXIS;
   const every = Math.ceil(12 / h);
   run.rows.forEach((row, i) => {
-    if (i % every === 0) plot.text(fitted(row.label, GUTTER - 6, 6), 0, i * h + h / 2, { font: "11.5px" });
+    if (i % every === 0) plot.text(rowLabel(plot, row), 0, i * h + h / 2, { font: "11.5px" });
   });
   plot.grid(bottom, true);
   plot.inside(() => {
-    plot.shading(bottom);
     run.rows.forEach((row, i) => paintRow(ctx, plot, state, row, i * h, h));
     paintCore(ctx, plot, h);
     plot.violationLine(bottom);

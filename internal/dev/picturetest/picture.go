@@ -86,10 +86,10 @@ var (
 	lapsePattern       = regexp.MustCompile(`([\d.]+ (?:ns|µs|ms|s)) (?:later|before|after)( the last )?`)
 )
 
-// checkHeadline checks that the picture has the headline's operations, as far apart as the headline says.
+// checkHeadline checks that the unfolded picture has the headline's operations, as far apart as the headline says.
 func (p *page) checkHeadline() (problems []string) {
 	for _, m := range findMentions(p.headline) {
-		if !slices.ContainsFunc(p.rows, func(r row) bool { return m.fits(r.op) }) {
+		if !slices.ContainsFunc(p.rows, func(r row) bool { return m.fits(r.op) && !r.isFolded }) {
 			problems = append(problems, fmt.Sprintf("the picture lacks %q", m.text))
 		}
 	}

@@ -4,6 +4,7 @@
 package picturetest
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"maps"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -29,7 +31,7 @@ type Tally struct {
 
 // Check tests the report of the run in dir, if that draws a violation:
 //
-//   - The operations that the headline names are in the picture, and the bug report lists the same ones.
+//   - The operations that the headline names are in the picture and not folded away, and the bug report lists the same ones.
 //   - Each value that is read in the picture has its write there, or a note.
 //   - No sentence contradicts the history.
 func (c *Tally) Check(t *testing.T, dir harness.Dir) {
@@ -89,11 +91,20 @@ type page struct {
 // row is one operation of the picture.
 type row struct {
 	label, who, from, to, outcome string
-	isRed                         bool
+	isRed, isFolded               bool
 	op                            history.Op // set by checkRows
 }
 
+// startsAs reports whether a text such as "client 1 on n2 1.250 s" has the row's client and start. The two drawings may
+// round times differently.
+func (r row) startsAs(text string) bool {
+	at, isClient := strings.CutPrefix(text, r.who+" ")
+	from, err := time.ParseDuration(strings.ReplaceAll(r.from, " ", ""))
+	return isClient && err == nil && isStamp(at, from)
+}
+
 var (
+	listedPattern  = regexp.MustCompile(`</code> <span class="who">([^<]*)</span>\s*<small>([\d.]+ s) `)
 	sectionPattern = regexp.MustCompile(`(?s)<h2 id="story">.*?</section>`)
 	leadPattern    = regexp.MustCompile(`<p class="lead">(.*?)</p>`)
 	storyPattern   = regexp.MustCompile(`<ol class="story"><li>(.*?)</li></ol>`)
@@ -112,13 +123,23 @@ func readPage(t *testing.T, dir harness.Dir) *page {
 	}
 
 	p := &page{headline: html.UnescapeString(submatch(leadPattern, section))}
-	p.caption = html.UnescapeString(strings.Join(strings.Fields(submatch(captionPattern, section)), " "))
+
+	// A long proof has a second drawing, which is folded away and has the notes.
+	unfolded, folded, _ := strings.Cut(section, `<details id="proof">`)
+	p.caption = html.UnescapeString(strings.Join(strings.Fields(submatch(captionPattern, cmp.Or(folded, unfolded))), " "))
+	var starts []string // the client and the time of each unfolded operation
+	for _, m := range listedPattern.FindAllStringSubmatch(unfolded, -1) {
+		starts = append(starts, html.UnescapeString(m[1])+" "+m[2])
+	}
+
 	p.story = strings.Split(html.UnescapeString(submatch(storyPattern, section)), "</li><li>")
 	for _, m := range rowPattern.FindAllStringSubmatch(section, -1) {
 		for i := range m {
 			m[i] = html.UnescapeString(m[i])
 		}
-		p.rows = append(p.rows, row{isRed: m[1] != "", label: m[2], who: m[3], from: m[4], to: m[5], outcome: m[6]})
+		r := row{isRed: m[1] != "", label: m[2], who: m[3], from: m[4], to: m[5], outcome: m[6]}
+		r.isFolded = folded != "" && !slices.ContainsFunc(starts, r.startsAs)
+		p.rows = append(p.rows, r)
 	}
 	require.NotEmpty(t, p.rows, "a violation without a picture: %s", p.headline)
 
