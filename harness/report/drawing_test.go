@@ -55,7 +55,7 @@ func TestARowNamesTheNodeOfEachOfItsOperations(t *testing.T) {
 	r.Verdict.Evidence = &checker.Core{Ops: r.History.Ops, Culprit: read}
 	d := viewsOf(r).View
 
-	require.Equal(t, []string{"n1", "n2"}, []string{d.Rows[0].Sub, d.Rows[1].Sub})
+	require.Equal(t, []string{"on n1", "on n2"}, []string{d.Rows[0].Sub, d.Rows[1].Sub})
 	require.Equal(t, "write 2, outcome unknown", d.Table[2].Label, "the list on a narrow screen marks it too")
 }
 

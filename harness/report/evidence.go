@@ -90,6 +90,8 @@ type explanation struct {
 	// Folded is the number of the proof's operations that View leaves out, as in "3 further operations", or "".
 	Folded string
 
+	PorcupinePicture string // the name of its file
+
 	Transactions bool // set for a violation among transactions, which has no operation order to list
 }
 
@@ -107,7 +109,10 @@ const (
 )
 
 func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *explanation {
-	f := &explanation{Key: clip(e.Key, nameRunes), State: clip(e.State, valueRunes), Transactions: len(e.Cast) > 0}
+	f := &explanation{
+		Key: clip(e.Key, nameRunes), State: clip(e.State, valueRunes), Transactions: len(e.Cast) > 0,
+		PorcupinePicture: clip(r.PorcupinePicture, nameRunes),
+	}
 	if s := clipAll(e.Sentences, sentenceRunes, maxSentences); len(s) > 0 {
 		f.Lead, f.Story = s[0], s[1:]
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOnlyKindsThatExistHaveALook(t *testing.T) {
-	kinds := append(nemesis.Kinds().Names(), history.CutOffForGood)
+	kinds := append(nemesis.Kinds().Names(), history.CutOffForGood, "noise")
 	for kind := range faultLooks {
 		require.Contains(t, kinds, kind)
 	}

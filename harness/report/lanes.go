@@ -36,13 +36,19 @@ type stripe struct {
 	// bounds holds the history's events for From, Seen, LastSeen and To. Unlike times, their positions never tie with
 	// those of an operation.
 	bounds [4]event
+	// endsWithCrash is set for a term as the leader that is known only by its beginning.
+	endsWithCrash bool
 }
 
 func newStripe(node history.NodeID, class stripeClass, bounds [4]event) stripe {
-	return stripe{
-		Class: class, node: node, bounds: bounds,
-		From: bounds[0].us, Seen: bounds[1].us, LastSeen: bounds[2].us, To: bounds[3].us,
-	}
+	s := stripe{Class: class, node: node}
+	s.setBounds(bounds)
+	return s
+}
+
+func (s *stripe) setBounds(bounds [4]event) {
+	s.bounds = bounds
+	s.From, s.Seen, s.LastSeen, s.To = bounds[0].us, bounds[1].us, bounds[2].us, bounds[3].us
 }
 
 // A lane holds the stripes of one node.
@@ -88,12 +94,33 @@ func newNodeHistory(r Report, c clock, answers *nodeAnswers) *nodeHistory {
 	h.stripes = append(h.stripes, leaderStripes(r, c)...)
 
 	slices.SortStableFunc(h.stripes, func(a, b stripe) int { return cmp.Compare(a.From, b.From) })
+	h.endAtCrashes()
 	return h
+}
+
+// endAtCrashes shortens the stripes that a node's next crash has ended: the wait for an earlier restart, and a term as
+// the leader whose end no poll has seen.
+func (h *nodeHistory) endAtCrashes() {
+	nextCrash := map[history.NodeID]stripe{}
+	for i, s := range slices.Backward(h.stripes) {
+		crash, isFollowed := nextCrash[s.node]
+		switch {
+		case !isFollowed:
+		case s.Class == classDown && s.LastSeen <= crash.From && crash.From < s.To:
+			h.stripes[i].setBounds([4]event{s.bounds[0], s.bounds[1], s.bounds[2], crash.bounds[0]})
+		case s.endsWithCrash && crash.Seen < s.To:
+			h.stripes[i].setBounds([4]event{s.bounds[0], s.bounds[1], crash.bounds[0], crash.bounds[1]})
+		}
+
+		if s.Class == classDown {
+			nextCrash[s.node] = s
+		}
+	}
 }
 
 // listNodes returns r.Nodes, followed by any other nodes that the history names. An imported history has only those.
 func listNodes(r Report, answers *nodeAnswers) []history.NodeID {
-	others := slices.Collect(maps.Keys(answers.earliest))
+	others := slices.Collect(maps.Keys(answers.nodes))
 	for _, l := range r.History.Leaders {
 		others = append(others, l.Node)
 	}
@@ -140,7 +167,7 @@ func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeA
 	for _, n := range targets {
 		end := healed
 		if look.class == classDown {
-			back := max(answers.backAt(n, confirmed), r.Restarted[f.From].Microseconds())
+			back := max(answers.downUntil(n, confirmed), r.Restarted[f.From].Microseconds())
 			if back > to {
 				end = eventAt(back)
 			}
@@ -170,7 +197,7 @@ func (h *nodeHistory) addDowntime(d NodePeriod) {
 	}
 
 	s := newStripe(d.Node, classDown, [4]event{from, from, to, to})
-	s.Text, s.Labels = "down, although no fault had stopped it", []string{"down by itself", "down"}
+	s.Text, s.Labels = "down: it had exited, or was still starting", []string{"down"}
 	h.stripes = append(h.stripes, s)
 }
 

@@ -56,7 +56,7 @@ func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
 		},
 		answer("n2", history.OK, 1, 2.5), answer("n2", history.Failed, 4, 4), buffered, answer("n2", history.OK, 8, 9),
 	)
-	r.AnsweredPolls = []NodePeriod{{"n1", seconds(5), seconds(5)}}
+	r.AnsweredPolls = []NodePeriod{{"n2", 0, 0}, {"n1", seconds(5), seconds(5)}}
 
 	require.Equal(t, map[string]string{
 		"n1":       "killed 2-5, paused 10-11",
@@ -69,8 +69,31 @@ func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
 	require.Equal(t, "killed 2-6", lanesOf(r)["unpolled"])
 }
 
+func TestAnUnpolledNodeIsDownOnlyWhileRequestsFail(t *testing.T) {
+	standby := answer("n3", history.Failed, 4, 4)
+	standby.ErrKind = history.NotLeader
+	r := runOf(
+		[]history.Span{aimed("kill", `["n1","n2","n3"]`, 2, 3)},
+		answer("n1", history.Failed, 4, 5), answer("n1", history.OK, 9, 9), answer("n1", history.Failed, 15, 15),
+		answer("n2", history.OK, 19, 19),
+		standby, answer("n3", history.Failed, 15, 15),
+	)
+	require.Equal(t, map[string]string{"n1": "killed 2-5", "n2": "killed 2-3", "n3": "killed 2-3"}, lanesOf(r))
+}
+
+func TestACrashEndsATermAndTheWaitForAnEarlierRestart(t *testing.T) {
+	r := runOf([]history.Span{aimed("kill", `["n1"]`, 2, 3), aimed("power", `["n1"]`, 5, 6)}, answer("n2", history.OK, 1, 1))
+	r.AnsweredPolls = []NodePeriod{{"n1", seconds(8), seconds(8)}}
+	r.History.Leaders = []history.LeaderChange{leader("n1", 7, 0)}
+	require.Equal(t, "7 0-2, killed 2-5, power cut 5-8", lanesOf(r)["n1"])
+
+	r.History.Leaders[0].Term = 0
+	require.Contains(t, lanesOf(r)["n1"], "leader 0-20", "a fixed primary")
+}
+
 func TestANodeThatExitsByItselfIsDown(t *testing.T) {
 	r := runOf([]history.Span{aimed("kill", `["n1"]`, 2, 3)}, answer("n1", history.OK, 5, 6))
+	r.AnsweredPolls = []NodePeriod{{"n1", 0, 0}}
 	r.Downtimes = []NodePeriod{{"n1", seconds(3), seconds(6.2)}, {"n1", seconds(10), seconds(12)}}
 	require.Equal(t, "killed 2-6, down 10-12", lanesOf(r)["n1"], "the slow restart is drawn once")
 }
@@ -197,4 +220,7 @@ func TestAViolationWithoutOperationsShowsTheLanesUpToIt(t *testing.T) {
 	require.Equal(t, []string{"n1: ", "n2: paused"}, summaries(view))
 	require.Equal(t, "16.000 s", view.Ticks[len(view.Ticks)-1].Text)
 	require.Contains(t, rendered(t, r), "What happened to the nodes")
+
+	r.Facts.Window = &recorded.Window{From: seconds(80), To: seconds(80)}
+	require.Equal(t, []string{"n1: ", "n2: paused"}, summaries(newPage(r).Failure), "the history ended long before")
 }

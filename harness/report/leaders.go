@@ -18,13 +18,10 @@ type Leadership struct {
 	Earliest, From, To, Latest time.Duration
 }
 
-// hasLeaderships reports whether the page draws r.Leaderships, which need a history with usable times.
-func (r Report) hasLeaderships(c clock) bool { return c.timed && len(r.Leaderships) > 0 }
-
 // leaderStripes returns a stripe for each period in which a node led. If the report has no Leaderships, it derives
 // them from the history's leader changes: each leader then lasts until the next one is seen.
 func leaderStripes(r Report, c clock) (stripes []stripe) {
-	if r.hasLeaderships(c) {
+	if c.timed && len(r.Leaderships) > 0 {
 		at := func(t time.Duration) event { return eventAt(t.Microseconds()) }
 		for _, l := range r.Leaderships {
 			stripes = append(stripes, leaderStripe(l.Node, l.Term, [4]event{at(l.Earliest), at(l.From), at(l.To), at(l.Latest)}))
@@ -39,9 +36,15 @@ func leaderStripes(r Report, c clock) (stripes []stripe) {
 		if i+1 < len(changes) {
 			end = at(changes[i+1])
 		}
-		if l.Node != "" {
-			stripes = append(stripes, leaderStripe(l.Node, l.Term, [4]event{at(l), at(l), end, end}))
+		if l.Node == "" {
+			continue
 		}
+
+		// A store without terms may keep its leader across a restart.
+		s := leaderStripe(l.Node, l.Term, [4]event{at(l), at(l), end, end})
+		s.endsWithCrash = l.Term != 0
+		s.Text += "; it may have stepped down before the next leader was seen"
+		stripes = append(stripes, s)
 	}
 	return stripes
 }

@@ -13,14 +13,21 @@ import (
 // earliest answer to the requests of each period.
 type nodeAnswers struct {
 	clock   clock
-	crashes []int64 // when each was confirmed, ascending; period i ends with crashes[i]
-	// earliest has every node that was asked, and maps its periods to the times of their earliest answers.
-	earliest map[history.NodeID]map[int]int64
+	crashes []int64                        // when each was confirmed, ascending; period i ends with crashes[i]
+	nodes   map[history.NodeID]*nodeRecord // has every node that was asked
+}
+
+// nodeRecord holds the signs of life of one node, in microseconds.
+type nodeRecord struct {
+	earliest map[int]int64 // the earliest answer, by the period of its request
+	isPolled bool
+	// failures holds the ends of the requests that got no answer. It is kept only for a node that is not polled.
+	failures []int64
 }
 
 // newNodeAnswers starts with the answers to the status polls.
 func newNodeAnswers(r Report, c clock) *nodeAnswers {
-	a := &nodeAnswers{clock: c, earliest: map[history.NodeID]map[int]int64{}}
+	a := &nodeAnswers{clock: c, nodes: map[history.NodeID]*nodeRecord{}}
 	for _, f := range r.History.Faults {
 		if r.lookOf(f.Kind).class == classDown {
 			confirmed, _ := c.span(f.Certain())
@@ -32,23 +39,28 @@ func newNodeAnswers(r Report, c clock) *nodeAnswers {
 
 	if c.timed {
 		for _, poll := range r.AnsweredPolls {
-			a.addAnswer(poll.Node, poll.From.Microseconds(), poll.To.Microseconds())
+			node := a.of(poll.Node)
+			node.isPolled = true
+			node.addAnswer(a.periodAt(poll.From.Microseconds()), poll.To.Microseconds())
 		}
 	}
 	return a
 }
 
-// add takes note of an operation's node, and of its answer if it had one.
+// add takes note of an operation's node, and of whether it answered.
 func (a *nodeAnswers) add(op *history.Op) {
 	if op.Node == "" {
 		return
 	}
-	if !wasServed(op) {
-		a.of(op.Node)
-		return
+	node := a.of(op.Node)
+	asked, ended := a.clock.op(*op)
+
+	switch {
+	case wasServed(op) || op.ErrKind == history.NotLeader:
+		node.addAnswer(a.periodAt(asked), ended)
+	case op.Outcome != history.OK && !node.isPolled:
+		node.failures = append(node.failures, ended)
 	}
-	asked, told := a.clock.op(*op)
-	a.addAnswer(op.Node, asked, told)
 }
 
 // wasServed reports whether op shows that its node was serving when op ended. A lasting watch does not, because it may
@@ -57,20 +69,19 @@ func wasServed(op *history.Op) bool {
 	return op.Outcome == history.OK && op.In.F != history.Follow
 }
 
-func (a *nodeAnswers) addAnswer(n history.NodeID, asked, told int64) {
-	periods, period := a.of(n), a.periodAt(asked)
-	if earliest, ok := periods[period]; !ok || told < earliest {
-		periods[period] = told
+func (r *nodeRecord) addAnswer(period int, told int64) {
+	if earliest, ok := r.earliest[period]; !ok || told < earliest {
+		r.earliest[period] = told
 	}
 }
 
-func (a *nodeAnswers) of(n history.NodeID) map[int]int64 {
-	periods := a.earliest[n]
-	if periods == nil {
-		periods = map[int]int64{}
-		a.earliest[n] = periods
+func (a *nodeAnswers) of(n history.NodeID) *nodeRecord {
+	node := a.nodes[n]
+	if node == nil {
+		node = &nodeRecord{earliest: map[int]int64{}}
+		a.nodes[n] = node
 	}
-	return periods
+	return node
 }
 
 func (a *nodeAnswers) periodAt(us int64) int {
@@ -78,18 +89,32 @@ func (a *nodeAnswers) periodAt(us int64) int {
 	return period
 }
 
-// backAt returns when node n was back from the crash that was confirmed at the given time. A node that never answers
-// again is down until the end. But if it has never answered at all, its silence means nothing, and the result is 0.
-func (a *nodeAnswers) backAt(n history.NodeID, confirmed int64) int64 {
-	periods := a.earliest[n]
-	if len(periods) == 0 {
+// downUntil returns until when node n was seen to be down after the crash that was confirmed at the given time. An
+// earlier result means that there is no such evidence.
+func (a *nodeAnswers) downUntil(n history.NodeID, confirmed int64) int64 {
+	// The silence of a node that has never answered means nothing.
+	node := a.nodes[n]
+	if node == nil || len(node.earliest) == 0 {
 		return 0
 	}
 
+	back := a.clock.end
 	for period := a.periodAt(confirmed); period <= len(a.crashes); period++ {
-		if told, ok := periods[period]; ok {
-			return told
+		if told, ok := node.earliest[period]; ok {
+			back = told
+			break
 		}
 	}
-	return a.clock.end
+	if node.isPolled {
+		return back
+	}
+
+	// Nobody may have asked the node for a long time. So it counts as down only until the last request that failed.
+	var lastFailure int64
+	for _, ended := range node.failures {
+		if ended <= back {
+			lastFailure = max(lastFailure, ended)
+		}
+	}
+	return lastFailure
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"senkei/checker"
 	"senkei/history"
@@ -32,7 +31,7 @@ type viewStripe struct {
 	Title          string  // shown to the pointer
 	Label          string  // empty where there is no room
 	LabelX         float64
-	IsLabelBeside  bool // the label stands to the right of the stripe
+	LabelW         float64 // of the plain ground below a label; 0 if the label stands beside the stripe
 }
 
 const (
@@ -146,17 +145,18 @@ func (v *viewBuilder) drawStripe(l lane, s stripe, y float64) viewStripe {
 
 	d.Label, d.LabelX = fittingLabel(s, d.W-2*padding), d.X+padding
 	if d.Label != "" {
+		d.LabelW = laneTextWidth(d.Label) + 2*padding - 2
 		return d
 	}
 
 	// The label may stand beside the stripe, up to the next one on its track.
 	next := v.Right
 	for _, other := range l.Stripes {
-		if other.Track == s.Track && other.From > s.From {
+		if other.Track == s.Track && other.To > s.To {
 			next = min(next, v.x(other.bounds[0]))
 		}
 	}
-	d.LabelX, d.IsLabelBeside = d.X+d.W+3, true
+	d.LabelX = d.X + d.W + 3
 	d.Label = fittingLabel(s, min(next-d.LabelX-padding, 12*laneCharSize))
 	return d
 }
@@ -164,12 +164,14 @@ func (v *viewBuilder) drawStripe(l lane, s stripe, y float64) viewStripe {
 // fittingLabel returns the longest label of s that is at most so wide, or "".
 func fittingLabel(s stripe, width float64) string {
 	for _, label := range s.Labels {
-		if textWidth(label)*laneCharSize/charWidth <= width {
+		if laneTextWidth(label) <= width {
 			return label
 		}
 	}
 	return ""
 }
+
+func laneTextWidth(text string) float64 { return math.Ceil(textWidth(text) * laneCharSize / charWidth) }
 
 // summarize lists the stripes of a lane in the order of time, as in "leader, term 2; paused".
 func summarize(l lane) string {
@@ -237,17 +239,18 @@ func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
 		return nil
 	}
 
-	// Without a known moment, the failure may have come about at any time.
-	from, to := int64(0), c.end
-	hasMoment := r.Facts != nil && r.Facts.Window != nil && r.Facts.Window.To > 0
-	if hasMoment {
+	// Without a known moment, the failure may have come about at any time. A simulated cluster may also have been
+	// given up on long after its history ended.
+	from, to, hasMoment := int64(0), c.end, false
+	if r.Facts != nil && r.Facts.Window != nil && r.Facts.Window.To > 0 {
 		window := r.Facts.Window
-		from = max(min(window.From, window.To-failureLookBack), 0).Microseconds()
-		to = window.To.Microseconds()
+		hasMoment = window.To.Microseconds() <= c.end
+		to = min(window.To.Microseconds(), c.end)
+		from = max(min(window.From.Microseconds(), to-failureLookBack.Microseconds()), 0)
 	}
 
 	// An axis of only two events is linear. The margin shows what followed the failure.
-	end := min(to+(to-from)/10, max(to, c.end))
+	end := min(to+(to-from)/10, c.end)
 	v := viewBuilder{violationView: &violationView{Timed: true}, report: r, clock: c, nodes: nodes, lo: -2, hi: history.Never - 1}
 	v.Left, v.Right, v.Width = viewGutter/2, viewWidth-30, viewWidth
 	v.axis = eventAxis{events: []event{{v.lo, from}, {v.hi, end}}, x: []float64{v.Left, v.Right}}
@@ -269,7 +272,7 @@ func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
 func (v *viewBuilder) markFailure(us int64) {
 	failure := viewTick{X: v.x(eventAt(us)), Text: v.clock.stamp(us, 3), Strong: true}
 	for i, t := range v.Ticks {
-		if math.Abs(t.X-failure.X) < laneCharSize*float64(utf8.RuneCountInString(failure.Text)) {
+		if math.Abs(t.X-failure.X) < laneTextWidth(failure.Text) {
 			v.Ticks[i].Text = ""
 		}
 	}

@@ -60,9 +60,11 @@ function paintStripe(ctx, plot, lane, s) {
   if (to > from + 1) ctx.strokeRect(from + 0.5, y + 0.5, to - from - 1, h - 1);
 }
 
+const patternOf = (run, name) => run.styles.find((style) => style.class === name).pattern;
+
 // stripeFill is the colour or the pattern of a class of stripes.
 function stripeFill(ctx, run, name) {
-  const { pattern } = run.styles.find((style) => style.class === name);
+  const pattern = patternOf(run, name);
   if (!pattern) return colours[name];
   return tiled(ctx, name, (tile) => {
     tile.fillStyle = colours[name];
@@ -82,7 +84,7 @@ function labelStripe(ctx, plot, lane, s, stripes) {
   const inside = s.labels.find((label) => widthOf(label) + 2 <= w);
   if (inside) {
     ctx.fillStyle = colours[s.class];
-    ctx.fillRect(x + 1, y + 1, widthOf(inside), h - 2);
+    if (patternOf(plot.run, s.class)) ctx.fillRect(x + 1, y + 1, widthOf(inside), h - 2);
     plot.text(inside, x + 1 + padding, y + h / 2 + 0.5, { ...style, colour: s.class === "fault-down" ? "card" : "ink" });
     return;
   }
@@ -98,7 +100,7 @@ function labelStripe(ctx, plot, lane, s, stripes) {
 // paintServed draws, at the foot of each lane, how many operations its node answered successfully.
 function paintServed(ctx, plot) {
   const { ops, tables, lanes } = plot.run;
-  const column = 2, columns = Math.ceil((plot.right - plot.left) / column);
+  const column = 2, columns = Math.max(Math.ceil((plot.right - plot.left) / column), 0); // a hidden plot has no width
   const counts = lanes.map(() => new Uint32Array(columns));
   const countsOf = tables.nodes.map((node) => counts[lanes.findIndex((lane) => lane.name === node)]);
   const follow = tables.funcs.indexOf("follow"); // see wasServed in restarts.go

@@ -19,7 +19,7 @@ function share() {
 }
 
 // styled are the properties that the style sheet gives to parts of a drawing.
-const styled = ["fill", "fill-opacity", "stroke", "stroke-opacity", "stroke-width", "stroke-dasharray", "font-family", "font-size", "font-weight", "text-anchor", "paint-order", "opacity", "stroke-linejoin"];
+const styled = ["fill", "fill-opacity", "stroke", "stroke-opacity", "stroke-width", "stroke-dasharray", "font-family", "font-size", "font-weight", "text-anchor", "paint-order", "opacity"];
 
 // withStyles is a copy of an element that needs no style sheet.
 function withStyles(element) {

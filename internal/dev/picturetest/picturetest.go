@@ -125,7 +125,7 @@ func readPage(t *testing.T, dir harness.Dir) *page {
 	p := &page{headline: html.UnescapeString(submatch(leadPattern, section))}
 
 	// A long proof has a second drawing, which is folded away and has the notes.
-	unfolded, folded, _ := strings.Cut(section, `<details id="proof">`)
+	unfolded, folded, _ := strings.Cut(section, `id="proof"`)
 	p.caption = html.UnescapeString(strings.Join(strings.Fields(submatch(captionPattern, cmp.Or(folded, unfolded))), " "))
 	var starts []string // the client and the time of each unfolded operation
 	for _, m := range listedPattern.FindAllStringSubmatch(unfolded, -1) {
