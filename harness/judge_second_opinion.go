@@ -53,7 +53,28 @@ const (
 	// porcupineBytesFirst is its memory for a first round of all keys. Most need no more, and would otherwise get no
 	// turn behind a few hopeless ones.
 	porcupineBytesFirst = 16 << 20
+	// A search may be slow without using memory. So in each round, a key gets only this percentage of the time left.
+	porcupineKeyPercentFirst, porcupineKeyPercentMax = 10, 50
 )
+
+// keyBudget bounds Porcupine's search of one key.
+type keyBudget struct {
+	bytes       int64
+	timePercent int // of the time that is left when the search begins
+}
+
+// timeShared is a property whose check of one key takes at most a percentage of the time left.
+type timeShared struct {
+	checker.Keyed
+	percent int
+}
+
+// CheckKey implements checker.Keyed.
+func (p timeShared) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
+	ctx, stop := judge.WithTimeShare(ctx, p.percent)
+	defer stop()
+	return p.Keyed.CheckKey(ctx, key, h, lim)
+}
 
 // secondOpinionProperty names the check that fails if the two checkers disagree.
 const secondOpinionProperty = "agreement with Porcupine"
@@ -99,20 +120,32 @@ func (j *runJudge) askPorcupine(
 	}
 
 	opinion := &SecondOpinion{}
-	for _, status := range asked {
-		keys := slices.DeleteFunc(keysWithStatus(own, status), isOnlyWatched)
-		opinion.Keys += len(keys)
-		for _, bytes := range []int64{min(porcupineBytesFirst, bytesMax), bytesMax} {
-			if len(keys) > 0 && ctx.Err() == nil {
-				_, theirs := promised.CheckProperty(ctx, secondopinion.Porcupine(p, keys), checker.Limits{MemoryBytes: bytes})
-				keys = opinion.compare(keys, status, theirs)
-			}
-		}
-		opinion.Unfinished = append(opinion.Unfinished, keys...)
+	open := make([][]string, len(asked)) // the undecided keys of each status
+	for i, status := range asked {
+		open[i] = slices.DeleteFunc(keysWithStatus(own, status), isOnlyWatched)
+		opinion.Keys += len(open[i])
 	}
 	if opinion.Keys == 0 {
 		return nil
 	}
+
+	// Every key gets the small budget before any gets the large one.
+	rounds := []keyBudget{{min(porcupineBytesFirst, bytesMax), porcupineKeyPercentFirst}, {bytesMax, porcupineKeyPercentMax}}
+	for _, budget := range rounds {
+		for i, status := range asked {
+			if len(open[i]) == 0 || ctx.Err() != nil {
+				continue
+			}
+			if isLastKey := len(slices.Concat(open...)) == 1; isLastKey {
+				budget.timePercent = 100
+			}
+
+			counterpart := timeShared{secondopinion.Porcupine(p, open[i]), budget.timePercent}
+			_, theirs := promised.CheckProperty(ctx, counterpart, checker.Limits{MemoryBytes: budget.bytes})
+			open[i] = opinion.compare(open[i], status, theirs)
+		}
+	}
+	opinion.Unfinished = slices.Concat(open...)
 	return opinion
 }
 
@@ -220,7 +253,7 @@ func (j *runJudge) summarize(o *SecondOpinion, run checker.Status) {
 			textfmt.Count(len(o.Unfinished), noun))
 		return
 	case o.Rejected > 0 && len(o.Unfinished) > 0:
-		o.Summary = fmt.Sprintf("%s both reject the history; Porcupine could not finish %s",
+		o.Summary = fmt.Sprintf("%s both reject the history; Senkei's checker alone decided %s",
 			both, countKeys(len(o.Unfinished), total, noun))
 		return
 	case o.Rejected > 0 && o.Accepted == 0:
@@ -236,7 +269,7 @@ func (j *runJudge) summarize(o *SecondOpinion, run checker.Status) {
 	}
 
 	if n := len(o.Unfinished); n > 0 {
-		o.Summary += fmt.Sprintf("; Porcupine could not finish %s", textfmt.Number(n))
+		o.Summary += fmt.Sprintf("; Senkei's checker alone decided %s more", textfmt.Number(n))
 	}
 }
 

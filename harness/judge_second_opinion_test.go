@@ -172,6 +172,27 @@ func TestOurVerdictStandsWherePorcupineCannotFinish(t *testing.T) {
 	}
 }
 
+// hardKeyPorcupine is linearizability of registers, with Porcupine made to spend all its time on the demo's broken key.
+type hardKeyPorcupine struct{ fixedPorcupine }
+
+func (hardKeyPorcupine) AskPorcupine(ctx context.Context, key string, _ history.History, _ checker.Limits) engine.Answer {
+	if key == "k15" {
+		<-ctx.Done()
+	}
+	if ctx.Err() != nil {
+		return engine.Undecided
+	}
+	return engine.Legal
+}
+
+func TestOneHardKeyDoesNotCostPorcupineTheOthers(t *testing.T) {
+	r := judgeRegisters(t, demoRun(t), hardKeyPorcupine{fixedPorcupine{Keyed: specs.Register.Property}}, harness.JudgeOptions{})
+
+	require.Equal(t, checker.Invalid, r.Checks.Status)
+	require.Equal(t, []string{"k15"}, r.Porcupine.Unfinished)
+	require.Equal(t, 2, r.Porcupine.Accepted)
+}
+
 func TestPorcupineToleratesWhatTheStorePermits(t *testing.T) {
 	const staleRead = `
 		write 1  |--|

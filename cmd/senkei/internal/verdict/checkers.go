@@ -39,7 +39,7 @@ func (v *Text) addCheckers(r harness.Result, next int) {
 func describeCheckers(r harness.Result) (clause, short string) {
 	switch o := r.Porcupine; {
 	case o != nil && r.Algorithm == checker.AllAlgorithms && len(o.Unfinished) > 0:
-		return o.Summary, fmt.Sprintf("Porcupine finished %s of %s", textfmt.Number(o.Accepted), textfmt.Count(o.Keys, "key"))
+		return o.Summary, fmt.Sprintf("Porcupine rechecked %s of %s", textfmt.Number(o.Accepted), textfmt.Count(o.Keys, "key"))
 	case o != nil && r.Algorithm == checker.AllAlgorithms:
 		return o.Summary, "Porcupine agrees on every key"
 	case o != nil:

@@ -16,7 +16,7 @@ import (
 func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 	finished := &harness.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
 	unfinished := &harness.SecondOpinion{
-		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Porcupine could not finish 2",
+		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Senkei's checker alone decided 2 more",
 		Keys:    38, Accepted: 36, Unfinished: []string{"k1", "k2"},
 	}
 
@@ -26,9 +26,9 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 		want    string
 	}{
 		{"the history is linearizable", finished, "linearizable; " + finished.Summary},
-		{"the history is linearizable", unfinished, "linearizable; Porcupine finished 36 of 38 keys"},
+		{"the history is linearizable", unfinished, "linearizable; Porcupine rechecked 36 of 38 keys"},
 		{"the history is linearizable, and the replicas agree", finished, "agree; Porcupine agrees on every key"},
-		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine finished 36 of 38 keys"},
+		{"the history is linearizable: no lost or repeated element was found", unfinished, "unknown; Porcupine rechecked 36 of 38 keys"},
 	} {
 		v := OfResult(runcommand.Checked{Result: harness.Result{
 			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
