@@ -35,7 +35,9 @@ func TestCrashIsAViolationUnlessExcused(t *testing.T) {
 		{"INFO self-test: Assertion checks: 12 passed, 0 failed\n", nil, checker.Valid, ""},
 		{"fatal error: runtime: out of memory\n", nil, checker.Valid, ""},
 		{"server: log.c:7: cut: Assertion `at < end' failed.\n", nil, checker.Invalid, "line 1 of n2.log"},
-		{"senkei-node: the disk of this server is not what it was, says server \"n1\": it had another disk before\n", nil, checker.Valid, ""},
+		{"senkei-node: server \"n1\" reports that this server has lost Raft state: it had another disk before\n", nil, checker.Valid, ""},
+		{"senkei-node: server \"n1\" reports that this server has lost Raft state: it had acknowledged entry 7\n", nil, checker.Invalid, "entry 7"},
+		{"senkei-node: the disk of this server is not what it was, says server \"n1\": it had acknowledged entry 7\n", nil, checker.Invalid, "entry 7"},
 		{"senkei-node: load: storage in /data/n2: log entry 9: its term 2 is below term 7 of the entry before\n", nil, checker.Invalid, "log entry 9"},
 		{"2026-12-23 12:00:00 UTC [7] PANIC:  could not locate a valid checkpoint record\n", nil, checker.Invalid, "PANIC"},
 	} {

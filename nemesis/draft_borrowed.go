@@ -103,7 +103,7 @@ func (d *draft) correctClock(written []field) {
 		d.fields["rate"] = rate
 		d.remark("a rate with a sign is added to the true speed")
 	case isSigned && number > 0:
-		d.remark("a sign counts only with a percentage: write a difference such as +10%")
+		d.remark("the + is ignored: for a clock that is 10% fast, write +10%")
 	case isSigned:
 		d.refuse("rate", fmt.Errorf("%s is unclear: write a difference such as +10%%, or a speed such as 1.1x", rate.text()))
 	case isDrift && rate.name == "rate":

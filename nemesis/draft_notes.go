@@ -101,7 +101,8 @@ func (d *draft) remarkOnWords() {
 func (d *draft) remarkOnUngrouped(groups [][]history.NodeID) {
 	rest := otherNodes(d.file.Nodes, slices.Concat(groups...))
 	if len(groups) > 0 && len(rest) > 0 {
-		d.remark(fmt.Sprintf("no group has %s, whose links all stay up: end `groups` with `rest` for one more group",
+		d.remark(fmt.Sprintf("the groups leave out %s, and a node in no group keeps all its links: "+
+			"for one more group, end `groups` with `rest`",
 			joinNames(rest)))
 	}
 }

@@ -294,8 +294,8 @@ func TestASettingBesideTheStepsGetsACorrection(t *testing.T) {
 
 func TestNodesOutsideAllGroupsGetANote(t *testing.T) {
 	for fields, want := range map[string]string{
-		"groups: [[n1], [n2]]":                        "no group has n3, n4, n5",
-		"groups: [[n1, n2], [n2, n3]]":                "no group has n4, n5",
+		"groups: [[n1], [n2]]":                        "the groups leave out n3, n4, n5",
+		"groups: [[n1, n2], [n2, n3]]":                "the groups leave out n4, n5",
 		"groups: [[n1], [n2], rest]":                  "",
 		"groups: [[n1, n2], [n4, n5]], shape: bridge": "",
 		"between: [n1, n2]":                           "",

@@ -172,8 +172,10 @@ func (d *draft) readEnding() {
 // checkEnding reports the events of ends-after that have no meaning for this step.
 func (d *draft) checkEnding() {
 	for _, e := range d.EndsAfter {
-		if n := e.Step(); n > len(d.file.drafts) || n == d.number {
-			d.fail(d.node, "ends-after: step %d is no other step: name one that is, counting from 1", n)
+		if n := e.Step(); n > len(d.file.drafts) {
+			d.fail(d.node, "ends-after: there is no step %d: name another step, counting from 1", n)
+		} else if n == d.number {
+			d.fail(d.node, "ends-after: step %d is this step: name another one, counting from 1", n)
 		}
 		if e == Takeover && d.Fault != nil && targetsOf(d.Fault).IsZero() {
 			d.fail(d.node, "ends-after: a takeover is one from the fault's targets: name them, such as `targets: leader`")

@@ -13,7 +13,7 @@ func UniqueIDs() Workload {
 	generate := history.Input{F: history.Generate}
 	return Workload{
 		Name:      "unique-ids",
-		Summary:   "names that must be given once, checked as a linearizable source of unique names",
+		Summary:   "requests for new IDs, checked for duplicates",
 		Object:    history.OnIDs,
 		Functions: []history.Func{history.Generate},
 		Property:  specs.IDs.Property,

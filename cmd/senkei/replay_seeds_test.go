@@ -37,7 +37,7 @@ func TestSeedsConfirmOnlyARealFix(t *testing.T) {
 	require.Contains(t, s.run(1, "replay", failed, "--set=erratic=true", "--seeds"), "not fixed")
 	require.Contains(t, s.run(2, "replay", failed, fix, "--seeds=2"), "takes 10 passes")
 	require.Contains(t, s.run(0, "replay", failed, fix, "--seeds=10"), "4 of 4 failed before, 0 of 10 now")
-	require.Contains(t, s.run(0, "replay", failed, fix), "proves nothing")
+	require.Contains(t, s.run(0, "replay", failed, fix), "proves no fix")
 
 	s.run(254, "replay", failed, "--save=gostore.yaml")
 	s.run(0, "replay", failed, "--save=lost.yaml")

@@ -19,7 +19,6 @@ import (
 	"senkei/internal/harness/untested"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
 
@@ -134,9 +133,6 @@ func nextTest(cmd *cobra.Command, t harness.Test) string {
 	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...)
 	if cmd.Flags().Changed("runtime") {
 		hunt = hunt.Flag("runtime", t.Runtime)
-	}
-	if t.System == systems.Reference && t.Bug == "" {
-		return hunt.String() + "  # or: make sim"
 	}
 	return hunt.String()
 }

@@ -316,9 +316,6 @@ func (t Table) decode(r io.Reader, o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Each == nil && len(h.Ops) == 0 {
-		h.Notes = append(h.Notes, fmt.Sprintf("The file, read as %s, has no operations.", format.Name))
-	}
 	account := in.buildAccount(format.Name, h.Notes, h.Ignored)
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{History: h, Account: account}, nil

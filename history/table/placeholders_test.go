@@ -57,3 +57,9 @@ func TestShortRowBesideANestedResultIsAnError(t *testing.T) {
 	_, err := table.Decode(strings.NewReader(text), table.Options{})
 	require.Error(t, err)
 }
+
+func TestARowOfTotalsIsNamedAsSuch(t *testing.T) {
+	const text = "client,start,end,op,value\n0,1,2,write,1\n0,5,6,read,1\ntotal,6,2,,\n"
+	_, err := table.Decode(strings.NewReader(text), table.Options{})
+	require.ErrorContains(t, err, "a row of totals")
+}

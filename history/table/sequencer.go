@@ -143,6 +143,10 @@ func (s *sequencer) prepareOp(p *pendingOp) error {
 	if p.line == s.cutEnd.line && p.to != instant.Never && !p.isFromHarness() {
 		s.widenCutEnd(p)
 	}
+	if p.to < p.from && p.f == "" {
+		return history.NewLineError(p.line, "the row names no operation, and ends before it begins; "+
+			"remove it if it is no operation, such as a row of totals")
+	}
 	if p.to < p.from {
 		return history.NewLineError(p.line, "the %s ends before it begins; "+
 			"correct its times, or leave the end blank if it is unknown", p.f)

@@ -194,7 +194,7 @@ func (o *operator) restoreOldCopy(victim *node) {
 	o.requireService(o.others(victim))
 
 	restored.start()
-	restored.awaitLog("not what it was|connected to peer")
+	restored.awaitLog("has lost Raft state|connected to peer")
 	o.writers.awaitProgress(20)
 	restored.kill()
 

@@ -57,8 +57,8 @@ func (s *Server) checkAcknowledged(from raft.ID, m transport.Memory) error {
 
 // stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness.
 func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
-	err := fmt.Errorf("the disk of this server is not what it was, says server %q: %s; "+
-		"%s neither serves nor votes, as it has forgotten what it promised: "+
+	err := fmt.Errorf("server %q reports that this server has lost Raft state: %s; "+
+		"so %s must not vote or serve: "+
 		"bring the disk back, or remove the server from the cluster and add a new one under another name; "+
 		"never restore a backup",
 		witness, reason, s.cfg.Replica.ID)

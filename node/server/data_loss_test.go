@@ -252,7 +252,7 @@ func TestServerLingersToReportDataLoss(t *testing.T) {
 		dial("n2", "old")
 		require.False(t, s.runs())
 		time.Sleep(600 * time.Millisecond) // longer than a server waits before it dials again
-		require.Contains(t, dial("n3", "").Refusal("n1"), `says server "n2": it had another disk before`)
+		require.Contains(t, dial("n3", "").Refusal("n1"), `"n2" reports that this server has lost Raft state: it had another disk before`)
 		require.ErrorContains(t, s.stop(), "it had another disk before")
 		require.Equal(t, redialWait, time.Since(began))
 	})

@@ -57,8 +57,8 @@ func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
 		"an accuser with other founders":   {from: "n3", clusterID: "theirs", disks: "n1=X n3=Z", term: 1, refusal: "different clusters"},
 		"an accuser that is no member":     {from: "n4", clusterID: "ours", disks: "n1=X n2=B n4=D", refusal: "different clusters"},
 
-		"a member that knew our old disk": {from: "n2", clusterID: "ours", disks: "n1=X n2=B", refusal: "not what it was", stops: true},
-		"an accuser before any election":  {from: "n3", clusterID: "ours", disks: "n1=X n3=C", term: 1, refusal: "not what it was", stops: true},
+		"a member that knew our old disk": {from: "n2", clusterID: "ours", disks: "n1=X n2=B", refusal: "has lost Raft state", stops: true},
+		"an accuser before any election":  {from: "n3", clusterID: "ours", disks: "n1=X n3=C", term: 1, refusal: "has lost Raft state", stops: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {

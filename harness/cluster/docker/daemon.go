@@ -115,7 +115,7 @@ func probeLacks(ctx context.Context, cli *client.Client) cluster.Offers {
 	// Docker names no driver if it has no cgroups. Podman names one anyway.
 	canDelegate := info.CgroupDriver == "systemd" && info.CgroupVersion != "1"
 	if info.CgroupDriver == "none" || (info.IsRootless() && !canDelegate) {
-		why := errors.New("the Docker daemon has no cgroups, for which a rootless one needs cgroup v2 and systemd")
+		why := errors.New("the Docker daemon cannot use cgroups (rootless Docker needs cgroup v2 and systemd)")
 		orLocal := fmt.Errorf("%w: choose --runtime local", why)
 		return cluster.Offers{cluster.CanPause: orLocal, cluster.CanSlow: orLocal, cluster.CanLimitMemory: why}
 	}

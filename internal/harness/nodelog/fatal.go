@@ -16,11 +16,11 @@ import (
 // It also matches two exit messages of Senkei's own node:
 //
 //   - The node's Raft log is inconsistent.
-//   - The node has lost entries that it had acknowledged.
+//   - The node has lost entries that it had acknowledged. The logs of earlier releases word this differently.
 //
 // The exit message about a replaced disk is left out on purpose. An operator may have swapped the disk, so
 // that message is no evidence of a bug.
-var fatal = regexp.MustCompile(`^panic: |^fatal error: |Assertion [\x60'"‘].+['"’\x60] failed|^thread 'main' .*panicked at |REDIS BUG REPORT START|\bPANIC:  |^TRAP: |^senkei-node: (the disk of this server is not what it was, says server .*: it had acknowledged entry |load: storage in .*: log entry )`)
+var fatal = regexp.MustCompile(`^panic: |^fatal error: |Assertion [\x60'"‘].+['"’\x60] failed|^thread 'main' .*panicked at |REDIS BUG REPORT START|\bPANIC:  |^TRAP: |^senkei-node: ((server .* has lost Raft state|the disk of this server is not what it was, says server .*): it had acknowledged entry |load: storage in .*: log entry )`)
 
 // fatalHints holds a part of each alternative of fatal. They rule out most lines a hundred times faster than it does.
 var fatalHints = Phrases{"panic", "fatal error: ", "Assertion ", "REDIS BUG", "PANIC: ", "TRAP: ", "senkei-node: "}

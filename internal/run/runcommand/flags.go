@@ -54,8 +54,8 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 				return string(l)
 			})+" (default: what the store promises, or strict-serializable)")
 	flags.StringSliceVar(&o.Nemesis, "nemesis", []string{"kill", "pause", "partition"},
-		"`KINDS` of faults that senkei faults lists, or none; without this flag, a run of 15s or more includes "+
-			"scenes of these kinds and of delays, and a single node gets no partition")
+		"inject these `KINDS` of fault at random times, or none; senkei faults lists the kinds. "+
+			"This replaces the default scenes, which a run of 15s or more has")
 	flags.StringVar(&o.Profile, "profile", "",
 		"choose the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
 			"; or from a scene that senkei faults lists")

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/run/experiment"
 )
 
@@ -68,5 +69,5 @@ func printRunningNodes(out io.Writer, dir harness.Dir) {
 	if t.Runtime == "local" && len(t.Nodes) > 1 {
 		fmt.Fprintln(out, "They can no longer reach each other, because the proxies between them ended with the run.")
 	}
-	fmt.Fprintln(out, "Remove them with `senkei heal` once this command has ended.")
+	fmt.Fprintf(out, "Once this command has ended, remove them with: %s\n", cmdline.Senkei("heal", dir))
 }

@@ -14,7 +14,7 @@ import (
 
 // provesNothing returns the warning on such a replay. run is empty for a plan without a run's directory.
 func provesNothing(cmd *cobra.Command, run string) string {
-	const warning = "One pass that ran differently proves nothing: any change can make a seed miss the bug. "
+	const warning = "The replay passed, but it diverged from the recording, so it proves no fix. "
 	if run == "" {
 		return warning + "To test a fix, replay the plan without the fix, and give that run to `senkei replay --seeds`."
 	}

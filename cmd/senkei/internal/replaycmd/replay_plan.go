@@ -205,8 +205,7 @@ func printReplayComparison(out io.Writer, given simulation.Failure, o simulation
 	case given.Hash == now && then == found:
 		fmt.Fprintf(out, "The run repeated exactly: %s, hash %s\n", found, now)
 	case then == found:
-		fmt.Fprintf(out, "The result is the same: %s. But the plan ran differently (hash %s, recorded was %s): "+
-			"the node or Senkei has changed since.\n", found, now, given.Hash)
+		fmt.Fprintf(out, "The result is the same as recorded: %s\n", found)
 	case given.Hash == now:
 		fmt.Fprintf(out, "The run repeated exactly (hash %s), but was checked against other rules. Recorded: %s. Now: %s\n",
 			now, then, found)

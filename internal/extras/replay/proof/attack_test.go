@@ -135,7 +135,7 @@ func TestAShortenedFunctionIsTriedAtItsRemainingPlaces(t *testing.T) {
 func TestAConfirmationNamesThePlaceThatItDependsOn(t *testing.T) {
 	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.Logged("rewriting")}}
 	trial := Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: harness.Replays{Tries: 10, Found: 10}}
-	require.Contains(t, fmt.Sprint(run(t, trial, Limits{}, pass).Warnings), "away from the log line 'rewriting'")
+	require.Contains(t, fmt.Sprint(run(t, trial, Limits{}, pass).Warnings), "waited for the log line 'rewriting'")
 	require.Empty(t, run(t, trial, Limits{}, same).Warnings)
 }
 

@@ -153,7 +153,7 @@ func (p *player) caveats() (warnings []string) {
 	}
 
 	slices.Sort(places)
-	return append(warnings, fmt.Sprintf("This confirmation holds only if the change has not moved the risky work away from %s.",
+	return append(warnings, fmt.Sprintf("The faults waited for %s. If your change has moved the bug elsewhere, this test misses it.",
 		strings.Join(slices.Compact(places), " or ")))
 }
 
