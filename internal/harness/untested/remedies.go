@@ -138,7 +138,12 @@ func (r Run) failoverRemedy() report.Remedy {
 
 	switch {
 	case len(r.Nodes) == 2 && hitLeader:
-		return advise("%s. One of two nodes is no majority, so run with `--nodes 3` if the store needs one.", tooShort)
+		wait := times + " in the description"
+		if r.HasSchedule {
+			wait = "the step's `for`"
+		}
+		return advise("%s. If the store needs a majority, run with `--nodes 3`. If its standby is only slow, raise %s.",
+			tooShort, wait)
 	case hitLeader && r.HasSchedule:
 		return report.Remedy{Advice: tooShort + ": raise the step's `for`.", Recommended: true}
 	case r.LongestWait >= electionTimeMax:

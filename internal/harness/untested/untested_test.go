@@ -38,9 +38,15 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		change          func(r *Run)
 		summary, advice string
 	}{
-		"short faults":    {func(r *Run) { r.Failover, r.LongestWait = false, 3*time.Second }, "failover", "`times.hold`"},
-		"short steps":     {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule = false, time.Second, true }, "failover", "`for`"},
-		"two nodes":       {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "--nodes 3"},
+		"short faults":   {func(r *Run) { r.Failover, r.LongestWait = false, 3*time.Second }, "failover", "`times.hold`"},
+		"short steps":    {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule = false, time.Second, true }, "failover", "`for`"},
+		"two nodes":      {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "--nodes 3"},
+		"a slow standby": {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "`times.hold`"},
+		"a short step for a standby": {
+			func(r *Run) {
+				r.Failover, r.LongestWait, r.Nodes, r.HasSchedule = false, time.Second, r.Nodes[:2], true
+			}, "failover", "`for`",
+		},
 		"a spared leader": {func(r *Run) { r.Failover, r.Profile = false, "" }, "failover", "--profile=default"},
 		"an unknown one":  {func(r *Run) { r.Failover, r.ReportsLeader = false, false }, "perhaps failover", "`leader`"},
 		"few clients":     {func(r *Run) { r.Failover, r.Clients = false, 1 }, "failover", "--clients=6"},
