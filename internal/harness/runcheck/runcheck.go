@@ -109,7 +109,7 @@ type Unknowns struct {
 const PromptUnknowns checker.Kind = "prompt-unknowns"
 
 // The [Unknowns] check warns if the number of unknown outcomes reaches both of these thresholds. It counts
-// only the operations that ended before the first fault.
+// only the operations that began after the store's start, and ended before the first fault.
 const (
 	minUnknown        = 10
 	minUnknownPercent = 5
@@ -125,12 +125,14 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	for _, f := range faults {
 		firstFault = min(firstFault, f.Start)
 	}
+	started := startedAt(keys)
+
 	var total, unknown, timedOut int
 	var first history.Op
 	for _, ops := range keys {
 		for i := range ops {
 			op := &ops[i]
-			if !op.Ended() || op.End >= firstFault {
+			if !op.Ended() || op.Start < started || op.End >= firstFault {
 				continue
 			}
 			total++
@@ -159,4 +161,17 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 			"The first: %s", unknown, total, checker.Cause(first))
 	}
 	return v
+}
+
+// startedAt returns when the store first acknowledged a change, or 0 if it never did. Earlier requests may have waited for
+// the first election or for a client program's start, which says nothing about the load.
+func startedAt(keys iter.Seq2[string, []history.Op]) (at time.Duration) {
+	for _, ops := range keys {
+		for i := range ops {
+			if op := &ops[i]; op.Outcome == history.OK && op.Changed() && (at == 0 || op.End < at) {
+				at = op.End
+			}
+		}
+	}
+	return at
 }

@@ -41,9 +41,18 @@ func TestManyUnknownOutcomesWarnUnlessAFaultExplainsThem(t *testing.T) {
 	for range minUnknown {
 		ops = append(ops, write("n1", 3, 4, history.Unknown), write("n1", 3, 4, history.OK))
 	}
+	ops = append(ops, write("n1", 1, 2, history.OK))
 	require.Contains(t, scan(Unknowns{}, nil, ops...).Reason, "10 of 20 operations")
 	require.Empty(t, scan(Unknowns{}, nil, ops[1:]...).Reason)
 	require.Empty(t, scan(Unknowns{}, []history.Span{{Start: time.Second}}, ops...).Reason)
+}
+
+func TestTimeoutsDuringTheStoresStartDoNotWarn(t *testing.T) {
+	var ops []history.Op
+	for range minUnknown {
+		ops = append(ops, write("n1", 1, 3, history.Unknown), write("n1", 3, 4, history.OK), write("n1", 4, 5, history.OK))
+	}
+	require.Empty(t, scan(Unknowns{}, nil, ops...).Reason)
 }
 
 func TestOnlyTimeoutsGetAdviceOnTheRate(t *testing.T) {
