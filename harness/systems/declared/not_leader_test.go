@@ -106,6 +106,13 @@ func TestTheProposedRuleFitsEveryVariantOfARefusal(t *testing.T) {
 	}
 }
 
+func TestARunProposesNotLeaderForARedirect(t *testing.T) {
+	advice := func(a response) string { return noRuleError(a).(*unclearError).advice }
+	require.Contains(t, advice(response{status: 307}), "{status: 307, is: not-leader}")
+	require.Contains(t, advice(response{serverError: "MOVED 12 10.0.0.2:6379"}), `{error: "MOVED", is: not-leader}`)
+	require.Contains(t, advice(response{status: 303}), "is: info", "it may point to the result of a write")
+}
+
 func TestTrialProposesARuleThatLeadsToTheLeader(t *testing.T) {
 	_, told := runTrial(t, &fakeStore{onlyN2: true}, leaderSection, "")
 	require.NotContains(t, told, "/status")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,12 +25,21 @@ var (
 	// may follow a request that took effect.
 	notLeaderWords = regexp.MustCompile(`(?i)(not|n't|wrong|non)[ _-]?(the |a |current )*(leader|primary|master)`)
 	// leaderHint matches a text that names the leader, such as "ask leader 2", up to its keyword.
-	leaderHint = regexp.MustCompile(`(?i)^[a-z _,:-]*?(redirect|leader|primary|master)`)
-	// namesNode matches the rest of such a text.
-	namesNode = regexp.MustCompile(`^( is| at| to)*[ :=]+\S*[0-9]\S*\s*$`)
+	leaderHint = regexp.MustCompile(`(?i)^[a-z _,:-]*?(redirect|moved|leader|primary|master)`)
+	// namesNode matches the rest of such a text. In Redis's MOVED, the number of a slot comes first.
+	namesNode = regexp.MustCompile(`^( is| at| to| \d+)*[ :=]+\S*[0-9]\S*\s*$`)
 )
 
-func isFollowerRefusal(a response) bool { return followerSign(a) != "" }
+// isFollowerRefusal reports whether an answer looks like that of a node which sends the client to the leader.
+func isFollowerRefusal(a response) bool { return a.isRedirect() || followerSign(a) != "" }
+
+// isRedirect reports whether the status asks the client to send its request elsewhere. That leaves out 303, which may
+// point to the result of a request that took effect.
+func (a response) isRedirect() bool {
+	return slices.Contains([]int{
+		http.StatusMovedPermanently, http.StatusFound, http.StatusTemporaryRedirect, http.StatusPermanentRedirect,
+	}, a.status)
+}
 
 // followerSign returns a condition that fits a follower's refusal whichever node it names as the leader, or none. It
 // returns "" if the answer does not look like such a refusal.
