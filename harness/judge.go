@@ -156,6 +156,9 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	if t.HasOnlyProgram() {
 		checked.Notes = nil // they say that the history is empty
 	}
+	if len(asPendingKills(t.Deviations)) > 0 {
+		checked.Verdict = violation.WithUnconfirmedFaults(checked.Verdict)
+	}
 	r := ResultOf(checked)
 	r.BrokenKeys, r.Expectations = j.result.BrokenKeys, j.result.Expectations
 	if secondopinion.Applies(j.workload.Property) {
@@ -176,7 +179,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		r.Notes = append(r.Notes, t.Untested...)
 		r.NotTested = slices.Concat(untested.Operations(t.Without), t.NotTested)
 	}
-	r.Notes = append(r.Notes, t.descriptionHint(r.Checks, h.Faults)...)
+	r.Notes = append(r.Notes, j.descriptionHint(r.Checks, h)...)
 	r.Notes = append(r.Notes, j.crashStopHint(r.Checks, h.Faults)...)
 	r.Notes = append(r.Notes, t.peerListHint(r.Checks)...)
 	if r.Counts.Total() > 0 && r.Counts.OK == 0 {
@@ -190,6 +193,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	}
 
 	h.Illustrate(ctx, r.Checks)
+	r.Notes = append(r.Notes, t.ruleHint(r.Checks)...)
 	r.Replay = cmp.Or(j.dir.replayCommand(t, r.Checks), t.Replay)
 	r.Facts = j.gatherFacts(ctx, r, h)
 	if j.Limits.Orders {

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 
@@ -8,21 +9,69 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/check/judge"
+	"senkei/internal/check/violation"
 	"senkei/internal/harness/traits"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
-// can look just like a violation, but needs no fault. So the hint is given if v has a violation before the first fault.
-func (t Test) descriptionHint(v checker.Verdict, faults []history.Span) []string {
-	command := t.checkCommand()
-	if command == "" || !isViolatedWithoutFaults(v, faults) {
+// can look just like a violation, but needs no fault. So the hint is given if v has a violation before the first fault,
+// or on a key that was first used after the last.
+func (j *runJudge) descriptionHint(v checker.Verdict, h *judge.History) []string {
+	command := j.test.checkCommand()
+	if command == "" {
 		return nil
 	}
-	if len(asPendingKills(t.Deviations)) > 0 { // a fault may have been needed after all
+	advice := "To test the description, run: " + command
+
+	v = checker.Merge(v.Property, append([]checker.Verdict{v}, j.wrongAnswers.verdicts...)...)
+	hasUncertainFaults := len(asPendingKills(j.test.Deviations)) > 0 // one of them may have been needed after all
+	if isViolatedWithoutFaults(v, h.Faults) && !hasUncertainFaults {
+		return []string{"No fault was needed for this, so it is a bug in the store's normal operation, or a mistake in the " +
+			"description. " + advice}
+	}
+
+	for _, wrong := range j.wrongAnswers.verdicts {
+		if core := checker.CoreOf(wrong.Evidence); core != nil && !slices.Contains(h.Keys(), core.Culprit.In.Key) {
+			return []string{"That key was first used after the faults, so this may be a mistake in the description. " + advice}
+		}
+	}
+	return nil
+}
+
+// ruleHint returns a note that names the rule by which a write counted as failed, if v shows that it took effect.
+// The picture of v must be complete; see [judge.History.Illustrate].
+func (t Test) ruleHint(v checker.Verdict) []string {
+	core := checker.CoreOf(v.Evidence)
+	if core == nil || v.Status != checker.Invalid || !t.isDescribed() {
 		return nil
 	}
-	return []string{"No fault was needed for this, so it is a bug in the store's normal operation, or a mistake in the " +
-		"description. To test the description, run: " + command}
+
+	for _, op := range violation.Listed(core) {
+		if op.Outcome != history.Failed || !holdsValue(core.Culprit.Out.Value, op.In.Value) {
+			continue
+		}
+
+		rule := "fail"
+		if op.EndedWith(history.NotLeader) {
+			rule = "not-leader"
+		} else if op.EndedWith(history.DataGone) {
+			rule = "gone"
+		}
+		return []string{fmt.Sprintf("The %s counts as failed because its answer is classed `is: %s`. "+
+			"If the store may still apply a request after that answer, class it `is: info`.", op.In.F.Noun(), rule)}
+	}
+	return nil
+}
+
+// holdsValue reports whether a result is the written value, or has it among its nested elements.
+func holdsValue(result, written history.Value) bool {
+	for element := range result.Elements() {
+		if holdsValue(element, written) {
+			return true
+		}
+	}
+	return result == written && written != history.Absent
 }
 
 // checkCommand returns the command line that checks the user's description as t has used it, or "" if t has none.

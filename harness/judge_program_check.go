@@ -10,6 +10,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
+	"senkei/internal/harness/assertions"
 )
 
 // failedProgramCheck is the kind of the verdict on a failed assertion or a forbidden line of a user's program.
@@ -57,7 +58,7 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 	}
 
 	v := checker.Verdict{Status: checker.Valid}
-	v.Summary = textfmt.Count(len(outcome.Held), "assertion") + " of the workload program held"
+	v.Summary = assertions.CountHeld(outcome.Held, outcome.NeverHeld) + " of the workload program held"
 	switch {
 	case outcome.FinalAt == 0:
 		v.Reason = fmt.Sprintf("The workload program exited at %s, so it checked nothing after the store's recovery.",

@@ -13,6 +13,7 @@ import (
 	"senkei/internal/check/violation"
 	"senkei/internal/harness/promise"
 	"senkei/internal/harness/recovery"
+	"senkei/nemesis"
 )
 
 // This file makes the verdict on a run from the verdicts of its checks. One invalid check makes the run invalid.
@@ -68,6 +69,10 @@ func (j *runJudge) check(
 	if rereads := t.Recovery.Rereads; rereads.To > 0 { // only the keys that had failed were asked for
 		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
 	}
+	if t.surge() > 1 {
+		applied, _ := j.dir.Schedule(nemesis.Kinds()) // the run's own checks report an error
+		h.Evidence.Restarts = append(h.Evidence.Restarts, t.surgeSpans(applied)...)
+	}
 
 	store := t.promiseChecker(h, j.workload.Property)
 	store.Later = j.probeLookup()
@@ -75,6 +80,18 @@ func (j *runJudge) check(
 		return j.checkWeak(ctx, r, store, lim)
 	}
 	return j.checkLinearizable(ctx, r, store, lim)
+}
+
+// surgeSpans returns the times in which the requests of Senkei's own bursts ended. A burst sends hundreds of them into
+// a fault, so their failure says nothing about how well the store serves.
+func (t Test) surgeSpans(applied nemesis.Schedule) (spans []history.Span) {
+	for _, s := range applied {
+		if s.Load == nemesis.Burst || s.Load == nemesis.StrandedWrites {
+			lastTimeout := s.At + time.Second + time.Duration(t.OpTimeout) // a burst takes less than a second
+			spans = append(spans, history.Span{Start: s.At.Truncate(time.Second), End: lastTimeout})
+		}
+	}
+	return spans
 }
 
 // checkLinearizable is check for a store whose answers must never lag.
@@ -217,10 +234,17 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 			p = withoutAnswerChecks(p)
 		}
 		v := h.Check(ctx, p, lim)
+		if j.test.wasStopped() {
+			v = allowForStop(v)
+		}
 		all = append(all, v)
 		if !slices.Contains(listsViolations, p.Name()) {
 			j.result.Expectations = append(j.result.Expectations, v.Parts...)
 		}
+	}
+	if j.test.wasStopped() {
+		isUndecided := func(v checker.Verdict) bool { return v.Status == checker.Unknown }
+		j.result.Expectations = slices.DeleteFunc(j.result.Expectations, isUndecided)
 	}
 
 	if reason, remedy := h.Evidence.Missing(""); remedy == checker.MoreRules {

@@ -50,7 +50,7 @@ func isDiskFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || error
 // in place, and waits for open operations to finish.
 func (r *run) freeze(ctx context.Context) error {
 	r.detach = !r.test.Discard
-	r.note(earlyStopNote, "the run was stopped at the first violation, so what is recorded is only its beginning")
+	r.note(earlyStopNote, earlyStopText)
 	r.loop.Issue(nil)
 	r.progress.failFast = false
 	r.injector.Freeze()
@@ -108,7 +108,9 @@ func (r *run) finish(p Parts) {
 	if r.test.Crash == KeepsNothing {
 		r.recordOutages()
 	}
-	r.outcome.Missed = r.injector.Missed()
+	r.outcome.Missed = slices.DeleteFunc(r.injector.Missed(), func(step string) bool {
+		return slices.Contains(r.needlessSteps, step)
+	})
 	r.outcome.Bypass = r.injector.Bypass()
 	r.outcome.Fired = r.injector.Fired()
 	r.outcome.PartialFaults = r.injector.Partial()

@@ -54,11 +54,14 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 	} else {
 		r.outcome.Time, calmSince = Duration(r.cluster.Now()), time.Nanosecond
 	}
+	if serves || r.test.HasOnlyProgram() { // a store that failed its clients may really lack a leader
+		r.noteUnseenLeader(p.Schedule)
+	}
 
 	// Stop the clients, heal every fault, and let the open operations end.
 	r.loop.Issue(nil)
 	r.programs.stop()
-	r.injector.Stop()
+	r.stopFaults()
 	quiet := func() bool { return r.loop.Open() == 0 && r.injector.Idle() }
 	if err := r.drive(ctx, phaseHealing, r.cluster.Now()+healTimeout, quiet); err != nil {
 		return err
@@ -73,6 +76,29 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 		return err
 	}
 	return r.recoverAndRead(ctx, cmp.Or(calmSince, r.cluster.Now()))
+}
+
+// noteUnseenLeader says why the polls have shown no leader by the end of the main phase. That is a problem if it has
+// kept all planned faults from beginning.
+func (r *run) noteUnseenLeader(planned nemesis.Schedule) {
+	why := r.poller.explainUnseenLeader()
+	switch {
+	case why == "":
+	case len(planned) > 0 && len(r.injector.Attempted()) == 0:
+		r.notef(problemNote, "no fault began, because no leader was seen: %s", why)
+	default:
+		r.notef(warningNote, "No leader was seen: %s.", why)
+	}
+}
+
+// stopFaults winds down the schedule. If a failed assertion has ended the main phase, the steps that are left go
+// unmentioned, because they were not needed.
+func (r *run) stopFaults() {
+	before := len(r.injector.Missed())
+	r.injector.Stop()
+	if r.programs.isSpent() && r.programs.hasFailed() {
+		r.needlessSteps = r.injector.Missed()[before:]
+	}
 }
 
 // surgeRate is the number of operations per second at the start of a nemesis.Burst on virtual time.
@@ -209,6 +235,8 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 		deadline = r.cluster.Now()
 	case r.hasDownNodes():
 		deadline = min(deadline, r.cluster.Now()+degradedTimeout)
+	case !recovered() && r.poller.namesUnknownLeader():
+		r.note(problemNote, "Senkei could not tell whether the nodes agreed on a leader in the end")
 	case !recovered():
 		r.notef(symptomNote, "%s within %v after the last fault was healed", r.poller.describeNoRecovery(), within)
 	}

@@ -293,6 +293,37 @@ func (p *poller) describeNoRecovery() string {
 	}
 }
 
+// namesUnknownLeader reports whether all answers to the latest poll name the same leader, and no node has that name.
+func (p *poller) namesUnknownLeader() bool {
+	differs := func(o expect.Observation) bool {
+		return o.UnknownLeader == "" || o.UnknownLeader != p.previous[0].UnknownLeader
+	}
+	return p.latestLeader() == "" && len(p.previous) > 0 && !slices.ContainsFunc(p.previous, differs)
+}
+
+// explainUnseenLeader says why no poll has shown a leader, if the latest poll shows that the polls are at fault and not
+// the election. Otherwise it returns "".
+func (p *poller) explainUnseenLeader() string {
+	if !p.leaders || p.latestLeader() != "" {
+		return ""
+	}
+
+	for _, o := range p.previous {
+		if o.UnknownLeader != "" {
+			return fmt.Sprintf("%s calls its leader %q, which Senkei cannot match to a node. Let `leader` in the "+
+				"description read a node's name or address, or add `self` to it", o.Node, o.UnknownLeader)
+		}
+	}
+
+	for _, n := range withoutNodes(p.nodes, p.crashed) {
+		if timeout, ok := errors.AsType[net.Error](p.replies[n].lastErr); p.replies[n].failures > 0 && ok && timeout.Timeout() {
+			return fmt.Sprintf("the status polls of %s timed out after %v. Let `leader` in the description use a quicker "+
+				"request, or remove it", n, pollTimeout)
+		}
+	}
+	return ""
+}
+
 // add takes in the node's reply to the poll that began at the given time.
 func (r *pollReplies) add(began time.Duration) {
 	if r.err == nil {

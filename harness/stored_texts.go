@@ -35,7 +35,7 @@ func lineOf(exit cluster.ExitError) string { return cmp.Or(exit.Line, logline.Qu
 
 // storedRemarks are the remarks of the releases that did not yet mark them.
 var storedRemarks = []string{
-	"the run was stopped at the first violation, so what is recorded is only its beginning",
+	earlyStopText,
 	"A replay of this run was the same, byte for byte.",
 }
 

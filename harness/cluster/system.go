@@ -345,6 +345,8 @@ func SystemAs[T any](s System) (T, error) { return unwrapAs[T](s) }
 type Status struct {
 	Node   history.NodeID `json:"node"`
 	Leader history.NodeID `json:"leader,omitempty"` // empty if unknown
+	// UnknownLeader is the leader's name as the node gave it, if Leader is empty because no node has that name.
+	UnknownLeader string `json:"-"`
 	// Term is the node's election term. It is 0 if the system has no terms, and the harness then numbers the
 	// successive leaders itself.
 	Term  uint64 `json:"term"`

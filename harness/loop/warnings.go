@@ -14,7 +14,6 @@ import (
 // This file words the warnings about faults, from the record of attempts and misses. Nothing here affects a run.
 
 var (
-	errEnded        = errors.New("the time of the faults was over before it could be had")
 	errRunEnded     = errors.New("the run ended first")
 	errPastDeadline = errors.New("`until` came first; injecting and healing take time too, so try a longer `every`")
 	errNoSuchCall   = errors.New("no target made that call in time, so they were stopped elsewhere")
@@ -120,7 +119,7 @@ func (s *step) writtenNumber() int { return cmp.Or(s.Written, s.id) }
 // reasonNotBegun returns the reason why the step had not begun by the end of the run.
 func (s *step) reasonNotBegun() error {
 	if len(s.awaited) == 0 {
-		return cmp.Or(s.bindErr, s.injectErr, errEnded)
+		return cmp.Or(s.bindErr, s.injectErr, errRunEnded)
 	}
 	if s.awaited[0].HasTrigger() {
 		return reasonNotTriggered(s.awaited[0])

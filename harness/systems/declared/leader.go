@@ -50,6 +50,10 @@ func (l leaderSystem) statusByName(ctx context.Context, at cluster.Node) (cluste
 	l.mu.Lock()
 	status.Node, status.Leader = at.ID, l.resolveName(name)
 	l.mu.Unlock()
+	if given := formatValue(name); status.Leader == "" && name != nil && !meansNobody(given) {
+		status.UnknownLeader = truncate(l.d.redact(given))
+	}
+
 	status.Leads = status.Leader == at.ID
 	if claims := l.d.Leader.Claims; claims != nil {
 		status.Leads = l.expectOK(ctx, at, claims) == nil

@@ -53,6 +53,22 @@ func TestStatusReportsLogPosition(t *testing.T) {
 	golden.Says(t, err)
 }
 
+func TestStatusKeepsALeadersNameThatNoNodeHas(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"leader": "http://elsewhere:7"}`: "http://elsewhere:7", `{"leader": 2}`: "2",
+		`{"leader": "n1"}`: "", `{"leader": 0}`: "", `{"leader": null}`: "",
+	} {
+		view, err := cluster.SystemAs[cluster.LeaderView](New(read(t, fakeStoreDescription), Options{}))
+		require.NoError(t, err)
+		at := fixedServer(t, 200, body, nil)
+		view.(leaderSystem).nodes[at.ID] = at
+
+		status, err := view.Status(t.Context(), at)
+		require.NoError(t, err)
+		require.Equal(t, want, status.UnknownLeader, body)
+	}
+}
+
 func TestStateRequiresAppliedIndex(t *testing.T) {
 	_, err := Read([]byte(strings.Replace(fakeStoreDescription, `leader: leader}`,
 		`leader: leader, commit: c, state: s}`, 1)), "store.yaml", ".")

@@ -2,6 +2,7 @@ package violation
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/checker"
@@ -45,6 +46,28 @@ func Elsewhere(faults []history.Span) string {
 		texts = append(texts, fault.Text)
 	}
 	return "In force at that time, on other nodes: " + textfmt.JoinClauses(texts, namedMax) + "."
+}
+
+// WithUnconfirmedFaults returns v for a run that may have had more faults than its history shows. The checkers see only
+// the history, so their claim that no fault was in force is limited to the confirmed ones.
+func WithUnconfirmedFaults(v checker.Verdict) checker.Verdict {
+	limit := strings.NewReplacer("No fault was in force", "No confirmed fault was in force").Replace
+
+	v.Reason = limit(v.Reason)
+	if core := checker.CoreOf(v.Evidence); core != nil {
+		limited := *core
+		limited.Sentences = nil
+		for _, sentence := range core.Sentences {
+			limited.Sentences = append(limited.Sentences, limit(sentence))
+		}
+		v.Evidence = &limited
+	}
+
+	v.Parts = slices.Clone(v.Parts)
+	for i, part := range v.Parts {
+		v.Parts[i] = WithUnconfirmedFaults(part)
+	}
+	return v
 }
 
 // StruckAt returns the time at which a fault took effect. A crash first waits for its disk call.

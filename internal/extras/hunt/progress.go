@@ -10,6 +10,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/tally"
+	"senkei/internal/harness/assertions"
 )
 
 // This file writes the lines of progress of a hunt on real nodes.
@@ -102,7 +103,7 @@ func shortLine(reason string) string {
 // describeLoad says how much a run has tested.
 func describeLoad(r harness.Result) string {
 	if r.OnlyProgram {
-		return textfmt.Count(len(r.Assertions), "assertion") + " held"
+		return assertions.CountHeld(r.Assertions, nil) + " held"
 	}
 	return textfmt.Count(r.Counts.Total(), "operation")
 }

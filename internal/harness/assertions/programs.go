@@ -63,6 +63,15 @@ func (t *Tally) Checks() cluster.ProgramChecks {
 	return checks
 }
 
+// CountHeld counts the assertions that held, as in "3 assertions". The count is a lower bound if the two lists are full.
+func CountHeld(held, neverHeld []string) string {
+	count := textfmt.Count(len(held), "assertion")
+	if len(held)+len(neverHeld) >= messagesMax {
+		return "at least " + count
+	}
+	return count
+}
+
 // Reporter reads the checks of one process.
 type Reporter struct {
 	tally    *Tally // its mutex guards the other fields

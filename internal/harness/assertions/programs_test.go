@@ -94,3 +94,8 @@ func TestAProgramsFileIsFollowed(t *testing.T) {
 	reporter.Close()
 	require.NoFileExists(t, path)
 }
+
+func TestACountAtTheLimitIsALowerBound(t *testing.T) {
+	require.Equal(t, "2 assertions", CountHeld(make([]string, 2), nil))
+	require.Equal(t, "at least 999 assertions", CountHeld(make([]string, messagesMax-1), make([]string, 1)))
+}
