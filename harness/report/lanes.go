@@ -51,6 +51,8 @@ func (s *stripe) setBounds(bounds [4]event) {
 	s.From, s.Seen, s.LastSeen, s.To = bounds[0].us, bounds[1].us, bounds[2].us, bounds[3].us
 }
 
+func compareStripes(a, b stripe) int { return cmp.Compare(a.From, b.From) }
+
 // A lane holds the stripes of one node.
 type lane struct {
 	Name    string   `json:"name"`
@@ -93,7 +95,7 @@ func newNodeHistory(r Report, c clock, answers *nodeAnswers) *nodeHistory {
 	}
 	h.stripes = append(h.stripes, leaderStripes(r, c)...)
 
-	slices.SortStableFunc(h.stripes, func(a, b stripe) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(h.stripes, compareStripes)
 	h.endAtCrashes()
 	return h
 }

@@ -227,6 +227,23 @@ func TestAMillionOperationsWithLongTextsFit(t *testing.T) {
 	require.Contains(t, text, "1,000,000 on 700 keys")
 }
 
+// BenchmarkWrite measures the page of a million operations with a violation, and reports its size.
+func BenchmarkWrite(b *testing.B) {
+	r := staleRead()
+	faults, leaders := faultsEvery(150)
+	r.History = play(scenario{
+		clients: 20, nodes: 5, keys: 40, ops: 1_000_000, length: 150 * time.Second, faults: faults, leaders: leaders,
+	})
+
+	var page bytes.Buffer
+	for b.Loop() {
+		page.Reset()
+		require.NoError(b, Write(&page, r))
+	}
+	b.ReportMetric(float64(page.Len()), "page-bytes")
+	b.ReportMetric(float64(len(r.History.Ops)), "operations")
+}
+
 func TestTheHeadlineIsThatOfTheProperty(t *testing.T) {
 	merged := func(status checker.Status, summary string) checker.Verdict {
 		return checker.Merge("run", checker.Verdict{Property: "any", Status: status, Summary: summary, Reason: "Because."})

@@ -37,7 +37,7 @@ type viewStripe struct {
 const (
 	trackHeight  = 16.0
 	servedHeight = 4.0
-	laneGap      = 3.0
+	laneGap      = 5.0
 	laneCharSize = 6.7 // width of one character of a stripe's label
 
 	maxViewLanes   = 7 // unless more nodes are involved
@@ -173,18 +173,19 @@ func fittingLabel(s stripe, width float64) string {
 
 func laneTextWidth(text string) float64 { return math.Ceil(textWidth(text) * laneCharSize / charWidth) }
 
-// summarize lists the stripes of a lane in the order of time, as in "leader, term 2; paused".
+// summarize lists what happened in a lane in the order of time, as in "leader, term 2; paused".
 func summarize(l lane) string {
-	const most = 6
+	const most, labelWidth = 6, 60 * laneCharSize
 
-	stripes := slices.SortedStableFunc(slices.Values(l.Stripes), func(a, b stripe) int { return cmp.Compare(a.From, b.From) })
 	var texts []string
-	if len(stripes) > most {
-		texts = append(texts, "…")
-		stripes = stripes[len(stripes)-most:]
+	for _, s := range slices.SortedStableFunc(slices.Values(l.Stripes), compareStripes) {
+		label := cmp.Or(fittingLabel(s, labelWidth), s.Labels[0])
+		texts = append(texts, strings.TrimPrefix(label, l.Name+" "))
 	}
-	for _, s := range stripes {
-		texts = append(texts, strings.TrimPrefix(s.Labels[0], l.Name+" "))
+
+	texts = slices.Compact(texts)
+	if len(texts) > most {
+		texts = append([]string{"…"}, texts[len(texts)-most:]...)
 	}
 	return strings.Join(texts, "; ")
 }
@@ -262,6 +263,7 @@ func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
 	for us := (from + step - 1) / step * step; us <= end; us += step {
 		v.Ticks = append(v.Ticks, viewTick{X: v.x(eventAt(us)), Text: c.stamp(us, decimals)})
 	}
+	v.addNote("The lanes reach from " + c.stamp(from, 1) + " to " + c.stamp(end, 1) + ".")
 	if hasMoment {
 		v.markFailure(to)
 	}
@@ -277,7 +279,7 @@ func (v *viewBuilder) markFailure(us int64) {
 		}
 	}
 	v.Ticks = append(v.Ticks, failure)
-	v.addNote("The red line is the moment of the failure.")
+	v.addNote("The failure was complete at " + failure.Text + ".")
 }
 
 // Percent returns a width as a share of the plot's width, for the list that replaces the drawing.
@@ -287,6 +289,9 @@ func (v *violationView) Percent(width float64) string {
 
 // PercentAt is like Percent, for an x coordinate.
 func (v *violationView) PercentAt(x float64) string { return v.Percent(x - v.Left) }
+
+// NameY returns the baseline of a lane's name.
+func (l viewLane) NameY() float64 { return l.Y + l.H/2 + 4 }
 
 // Below returns how far a stripe lies below the top of its lane.
 func (s viewStripe) Below(l viewLane) float64 { return s.Y - l.Y }
