@@ -174,8 +174,9 @@ func (j Judgement) Strongest() string {
 //	Still holds: causal consistency; sequential consistency is broken: ...
 //
 // The sentence names the strongest models that the history has tested and satisfies, and then those at least as strong
-// that it satisfies without a test. If a model above all these is violated, it goes on to explain the nearest one. It
-// never explains a violation of linearizability, which is reported elsewhere.
+// that it satisfies without a test. It goes on to explain a violated session guarantee, which is the most precise
+// diagnosis, or else the nearest violated model above all these. It never explains a violation of linearizability, which
+// is reported elsewhere.
 func (j Judgement) Summary() string {
 	first := slices.IndexFunc(j.Verdicts, isSatisfied)
 	if first < 0 {
@@ -192,12 +193,26 @@ func (j Judgement) Summary() string {
 	}
 	text := textfmt.Capitalize(strings.Join(clauses, "; "))
 
-	for _, v := range slices.Backward(j.Verdicts[:first]) {
-		if v.Status == checker.Invalid && v.Model != Linearizable {
-			return fmt.Sprintf("%s; %s is broken: %s", text, nounPhrase(v.Model), v.Reason)
-		}
+	if v, found := j.nearestBroken(first); found {
+		return fmt.Sprintf("%s; %s is broken: %s", text, nounPhrase(v.Model), v.Reason)
 	}
 	return text + "."
+}
+
+// nearestBroken returns the verdict on a broken session guarantee, or else on the weakest broken model before the index
+// "satisfied". Linearizability does not count.
+func (j Judgement) nearestBroken(satisfied int) (Verdict, bool) {
+	for _, v := range j.Verdicts {
+		if v.Status == checker.Invalid && isSessionGuarantee(v.Model) {
+			return v, true
+		}
+	}
+	for _, v := range slices.Backward(j.Verdicts[:satisfied]) {
+		if v.Status == checker.Invalid && v.Model != Linearizable {
+			return v, true
+		}
+	}
+	return Verdict{}, false
 }
 
 func (j Judgement) scope() string {

@@ -179,18 +179,17 @@ var examples = []struct {
 		5 r y 1
 		5 r z 1`, "iiivvvvv", "Still holds: monotonic reads, writes follow reads; unbroken but untested: monotonic writes, read your writes; causal consistency is broken: Process 4 read nothing from x after it had learned that process 1 wrote 1 to x"},
 	{"monotonic reads only", password + board + library, "iiiviiiv",
-		"Still holds: monotonic reads; causal consistency is broken: "},
+		"Still holds: monotonic reads; monotonic writes is broken: "},
 	{"monotonic writes only", password + calendar + board, "iiiiviiv",
 		"Still holds: eventual consistency; unbroken but untested: monotonic writes; monotonic reads is broken: "},
 	{"read your writes only", calendar + board + library, "iiiiiviv",
-		"Still holds: read your writes; monotonic writes is broken: "},
+		"Still holds: read your writes; monotonic reads is broken: "},
 	{"writes follow reads only", password + calendar + library, "iiiiiivv",
-		"Still holds: eventual consistency; unbroken but untested: writes follow reads; read your writes is broken: "},
+		"Still holds: eventual consistency; unbroken but untested: writes follow reads; monotonic reads is broken: "},
 	// Vogels, "Eventually consistent", 2009: without new updates, all reads eventually return the
 	// last value. Until then they may return anything.
 	{"eventual only", password + calendar + board + library, "iiiiiiiv", "Still holds: eventual " +
-		"consistency; writes follow reads is broken: Process 32 read 1 from article and then wrote 1 to " +
-		"reply; process 33 read 1 from reply and then read nothing from article, which is older."},
+		"consistency; monotonic reads is broken: Process 22 read 1 from meeting and then read nothing from meeting, which is older."},
 	{"nothing: replicas that never agree", password + calendar + board + library + `
 		1 w x 1
 		1 r x 1
