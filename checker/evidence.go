@@ -100,8 +100,8 @@ type Core struct {
 type Picture struct {
 	Ops     []history.Op `json:"operations"` // in the order of invocation; includes Culprit
 	Culprit history.Op   `json:"culprit"`    // the operation that shows the violation
-	// Origins holds writes that help the reader, although the proof does not need them: those that the explanation
-	// names, and those of the values that Ops read.
+	// Origins holds writes that help the reader, although the proof does not need them: those of the values that
+	// Ops read.
 	Origins []history.Op `json:"origins,omitempty"`
 	// Notes holds sentences about the values that are read, but whose writes are not shown.
 	Notes []string `json:"notes,omitempty"`

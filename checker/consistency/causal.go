@@ -17,7 +17,10 @@ import (
 // it counts as a write when other operations are checked.
 func (o *causalOrder) checkCausal(ctx context.Context) Verdict {
 	if len(o.impossible) > 0 {
-		return o.invalidVerdict(Causal, o.impossible[0].why, o.impossible[0].access)
+		first := o.impossible[0]
+		v := o.invalidVerdict(Causal, first.why, first.access)
+		v.Ops = append(v.Ops, first.denied...)
+		return v
 	}
 	if o.stopReason != "" {
 		return o.noViolationVerdict(Causal)

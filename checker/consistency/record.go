@@ -62,12 +62,14 @@ type writers [][]int
 type impossibility struct {
 	access int
 	why    string
+	denied []history.Op // the failed or refused request that was to store the value, if why names one
 }
 
 // record is a register history in the form that the checks in this package need. It keeps only the operations
 // that may have taken effect, which we call accesses. The accesses of one process form a session. Where
 // possible, each read is linked to the write whose value it returned.
 type record struct {
+	recorded   []history.Op // all operations, including those that failed
 	accesses   []access
 	sessions   [][]int // by session: indices into accesses, in invocation order
 	keys       int
@@ -89,7 +91,7 @@ const recordBytesPerOp = 384
 func newRecord(ops []history.Op, first history.Initial) *record {
 	accesses, starts, valueCount := possibleAccesses(ops, first)
 	certain, maybe := findEffective(accesses, writersOf(accesses, valueCount, starts))
-	r := &record{}
+	r := &record{recorded: ops}
 	sessions, keys := map[history.Process]int{}, map[int]int{}
 	for i, a := range accesses {
 		if !certain[i] && !maybe[i] {
@@ -253,7 +255,7 @@ func (r *record) traceRead(i int) {
 	if a.op.In.F == history.CAS && !a.stores && a.found == a.op.In.Expect {
 		why := fmt.Sprintf("%s's compare-and-set of %s was refused although it found %s, as it expected",
 			r.processName(i), showKey(a.op.In.Key), a.found)
-		r.impossible = append(r.impossible, impossibility{i, why})
+		r.impossible = append(r.impossible, impossibility{access: i, why: why})
 	}
 	switch from := r.writers[a.foundID]; {
 	case len(from) == 0, len(from) == 1 && from[0] == i:
@@ -261,7 +263,19 @@ func (r *record) traceRead(i int) {
 		if a.found == history.Absent {
 			why = fmt.Sprintf("%s %s, which never was empty", r.processName(i), r.describeRead(i))
 		}
-		r.impossible = append(r.impossible, impossibility{i, why})
+
+		var denied []history.Op
+		if len(r.impossible) == 0 && a.found != history.Absent { // only the first is told, and each search takes a pass
+			denied = r.findDenied(a)
+		}
+		for _, op := range denied {
+			outcome := "was refused"
+			if op.Outcome == history.Failed {
+				outcome = "failed"
+			}
+			why = fmt.Sprintf("%s %s, although %s %s", r.processName(i), r.describeRead(i), op.Request(), outcome)
+		}
+		r.impossible = append(r.impossible, impossibility{i, why, denied})
 		r.ambiguous = cmp.Or(r.ambiguous, why+", so how old that version is cannot be told")
 	case len(from) == 1:
 		a.source = from[0]
@@ -270,6 +284,18 @@ func (r *record) traceRead(i int) {
 			"%s was written more than once to %s, so which of these writes was read cannot be told",
 			a.found, showKey(a.op.In.Key)))
 	}
+}
+
+// findDenied returns the first request to store the value that a found, as a list of at most one. The value must have no
+// possible writer, so that request failed or was refused.
+func (r *record) findDenied(a *access) []history.Op {
+	for _, op := range r.recorded {
+		isDenied := op.Outcome == history.Failed || op.Looked()
+		if isDenied && op.In.Key == a.op.In.Key && op.In.Value == a.found && op.ID != a.op.ID {
+			return []history.Op{op}
+		}
+	}
+	return nil
 }
 
 // describeRead describes what access i read, without naming the process. An example is "read 1 from x".

@@ -114,12 +114,15 @@ func restorePositions(c checker.Core, h history.History) *checker.Core {
 			op.Complete = original[op.ID].Complete
 		}
 	})
-	from := c.Culprit.Invoke
-	for _, op := range c.Ops {
+	slices.SortFunc(c.Ops, func(a, b history.Op) int { return a.Invoke - b.Invoke })
+
+	// The explanation may be about later answers than the proof.
+	shown := violation.Shown(&c)
+	from := shown.Culprit.Invoke
+	for _, op := range shown.Ops {
 		from = min(from, op.Complete)
 	}
-	slices.SortFunc(c.Ops, func(a, b history.Op) int { return a.Invoke - b.Invoke })
-	inForce := h.During(from, c.Culprit.Complete)
+	inForce := h.During(from, shown.Culprit.Complete)
 	c.Faults = violation.Touching(inForce, violation.Nodes(&c))
 	if len(h.Faults) > 0 {
 		c.Sentences = append(slices.Clone(c.Sentences), describeFaults(c, inForce))

@@ -35,7 +35,7 @@ read = 2        |-|
 write 2             |-|`, "before anyone had asked to store it"},
 		{"a read of what nobody stored", `
 write 1     |-|
-read = 2        |-|`, "which no operation ever stored"},
+read = 2        |-|`, "which no operation had stored"},
 		{"a change that rests on what was overwritten", `
 write 1     |-|
 write 2         |-|

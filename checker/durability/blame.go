@@ -160,6 +160,9 @@ func (l *lossFinder) findShownGap(write history.Op, lost []history.Op) gap {
 // skip a read that still shows the write. l.optional must be as findGap left it.
 func (l *lossFinder) alignWithResults(g gap) gap {
 	if l.isSum() {
+		if g.missed.Invoke < g.seen.Complete { // of two reads that overlap, neither is the later
+			g.seen = g.write
+		}
 		return g
 	}
 	reads := l.readsAfter(g.write)

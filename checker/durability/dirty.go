@@ -211,8 +211,7 @@ func (d *Dirty) describe(h history.History, write, lastRead, olderRead history.O
 				"%s returned %s, but a later read found an older value; %s was never acknowledged",
 				lastRead.Subject(), d.Value, write.Request())),
 			textfmt.Sentence(text),
-			fmt.Sprintf("So either %s vanished, which makes that a dirty read, or %s was stale.",
-				d.Value, olderRead.Out.Value),
+			fmt.Sprintf("So either %s vanished, which makes that a dirty read, or the later read was stale.", d.Value),
 		}
 	}
 	g := gap{write: lastRead, seen: lastRead, missed: olderRead}

@@ -28,6 +28,8 @@ const (
 	// if the final read lacks an acknowledged write, but some node was not queried and might still have the
 	// write.
 	Missing = "acknowledged writes are missing at the end"
+	// conflicting is the Summary if no order includes all acknowledged writes, whatever the reads found.
+	conflicting = "acknowledged writes contradict each other"
 	// arrivedLate is the Summary if a read after the final one found the writes.
 	arrivedLate = "acknowledged writes became visible too late"
 )
@@ -63,7 +65,7 @@ type Replicas struct {
 	// contradict each other are then no loss.
 	Unordered bool
 	// Later holds the operations on the key that followed the history, in order. They are not checked, but a write
-	// that one of them finds is only [checker.MissingAtEnd].
+	// that one of them finds is not lost. It is [checker.MissingAtEnd] if Lag is set. Otherwise the final read was merely stale.
 	Later []history.Op
 }
 
@@ -87,11 +89,13 @@ func (r Replicas) Check(
 			Reason: fmt.Sprintf("key %s: whether a change is lost for good could not be checked in the time given",
 				history.ShowKey(key)),
 		}
-	case core == nil:
+	case core == nil, l.arrival != nil && r.Lag == 0: // in the second case, the final read was stale, which p reports
 		return checker.Verdict{Property: propertyName, Key: key, Status: checker.Valid}
 	default:
 		v := lossVerdict(key, core.Sentences[0], core)
 		switch {
+		case core.Loss == nil:
+			v.Summary = conflicting
 		case l.arrival != nil:
 			v.Kind, v.Summary = checker.MissingAtEnd, arrivedLate
 		case len(l.unasked) > 0:

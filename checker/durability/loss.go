@@ -100,7 +100,7 @@ func (l *lossFinder) findInOrder() *checker.Core {
 	}
 	l.setOptionalWrites(nil)
 	if !l.isLegal(history.Op{ID: -1, Complete: l.finalRead.Complete}) {
-		if l.deliversAll() {
+		if l.deliversAll() || !l.lossExplains(core.Culprit) {
 			return nil
 		}
 		core.Sentences = l.describeConflict(core)
@@ -119,6 +119,17 @@ func (l *lossFinder) findInOrder() *checker.Core {
 		return l.findInOrder()
 	}
 	return l.explain(core)
+}
+
+// lossExplains reports whether a write that conflicts with the others would be legal if they could be lost. A
+// compare-and-set that replaced a value which nobody had stored would not.
+func (l *lossFinder) lossExplains(culprit history.Op) bool {
+	l.setOptionalWrites(slices.Concat(l.acked, l.recent))
+	delete(l.optional, culprit.ID)
+
+	doubt := l.doubt
+	defer func() { l.doubt = doubt }() // the conflict is proved, whatever this check says
+	return l.checkWithRead(history.Op{ID: -1, Complete: culprit.Complete}).Status != checker.Invalid
 }
 
 // explain completes the evidence that the writes in l.lost were lost. It returns nil if the final read shows them all,
@@ -410,11 +421,11 @@ func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
 }
 
 // describeConflict returns sentences about a set of acknowledged writes that cannot all have taken effect. An
-// example is two compare-and-sets that replaced the same value. At least one of these writes was lost.
+// example is two compare-and-sets that replaced the same value. One of them may have been lost. But the history looks
+// the same if the store has ignored the condition of the other, so the sentences claim no loss.
 func (l *lossFinder) describeConflict(core *checker.Core) []string {
 	sentences := append(slices.Clone(core.Sentences[:min(len(core.Sentences), 2)]), fmt.Sprintf(
-		"No order of the operations includes all acknowledged writes of %s, so at least one is lost for good.",
-		history.ShowKey(l.key)))
+		"No order of the operations includes all acknowledged writes of %s.", history.ShowKey(l.key)))
 
 	// The conflict was complete when core.Culprit ended, so the loss lies between it and the first of the writes.
 	first := core.Culprit

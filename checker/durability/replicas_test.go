@@ -19,11 +19,31 @@ func TestWriteThatArrivesLaterIsNotLost(t *testing.T) {
 		"+9000 p1 read\n+1 p1 = null\n":                      "Lost for good: ",
 		"+9000 p1 write 1\n+1 p1 =\n+1 p1 read\n+1 p1 = 1\n": "Lost for good: ",
 	} {
-		replicas := durability.Replicas{Later: parseHistory(t, later).Ops}
+		replicas := durability.Replicas{Lag: time.Second, Later: parseHistory(t, later).Ops}
 		v := replicas.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
 		require.Contains(t, v.Reason, want, later)
 		require.Equal(t, want == "Lost for good: ", v.Kind == checker.LostForGood, later)
 	}
+}
+
+func TestWriteThatArrivesLaterLeavesOnlyAStaleRead(t *testing.T) {
+	h := parseHistory(t, "+0 p0 write 1\n+1 p0 =\n+2000 p1 read\n+1 p1 = null\n")
+	replicas := durability.Replicas{Later: parseHistory(t, "+9000 p1 read\n+1 p1 = 1\n").Ops}
+	v := replicas.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
+	require.Equal(t, checker.Valid, v.Status, v.Reason)
+}
+
+func TestWronglyAcceptedSwapIsNotCalledALoss(t *testing.T) {
+	const finalRead = "+2000 p2 read\n+1 p2 = 2\n"
+	check := func(script string) checker.Verdict {
+		return durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, script), nil, checker.Limits{})
+	}
+
+	ofEmptyKey := check("+0 p0 cas 2 1\n+1 p0 =\n" + finalRead)
+	require.Equal(t, checker.Valid, ofEmptyKey.Status, ofEmptyKey.Reason)
+
+	ofOldValue := check("+0 p0 write 1\n+1 p0 =\n+1 p0 write 3\n+1 p0 =\n+1 p1 cas 2 1\n+1 p1 =\n" + finalRead)
+	require.Equal(t, "acknowledged writes contradict each other", ofOldValue.Summary)
 }
 
 func TestLossAllowsForThePromise(t *testing.T) {

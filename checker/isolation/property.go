@@ -82,5 +82,6 @@ func toEvidence(op func(i int32) history.Op, why Explanation) *checker.Core {
 	}
 	c.Culprit = slices.MaxFunc(c.Ops, func(a, b history.Op) int { return cmp.Compare(a.Complete, b.Complete) })
 	slices.SortFunc(c.Ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	c.Named = slices.Clone(c.Ops)
 	return c
 }

@@ -271,9 +271,14 @@ func (p portfolio) locateByDecider(ctx context.Context, d decider, ops []history
 		return a, suggested()
 	})
 	culprit := ops[ends[bad]]
+	suspects := decision.Suspects
+	if suspects == nil {
+		suspects = decision.Proof
+	}
 	return finding{
 		culprit:   culprit,
 		why:       decision.Why,
+		suspects:  model.Chosen(ops, suspects),
 		parts:     decision.Parts,
 		bad:       proofOps(ops, decision, culprit),
 		essential: model.Chosen(ops, decision.Essential),

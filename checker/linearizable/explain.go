@@ -47,24 +47,32 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 		from = min(from, op.Complete)
 	}
 	essential := f.essential
+	if finder, ok := l.model.(rivalFinder); ok {
+		if rival, found := finder.Rival(h.Ops, culprit); found {
+			essential = violation.Distinct(rival, culprit)
+		}
+	}
 	if len(essential) == 0 {
 		essential = explain.Essential(ctx, l.Object, model.Apart(l.historyToExplain(h.Ops, core, *evidence)),
 			model.Apart(core), l.limits.MemoryBytes)
 		essential = restrictToParts(model.Whole(essential, core), evidence.Parts)
 	}
+	var named []history.Op
 	if len(essential) <= explainedMax {
-		evidence.Named = withoutSetupSteps(slices.Clone(essential))
-		if x, ok := l.model.(explainer); ok {
-			evidence.Sentences = callExplainer(ctx, x, h.Ops, essential, culprit)
-		}
+		evidence.Sentences, named = l.narrate(ctx, h.Ops, essential, culprit)
 	}
+	isExplained := len(evidence.Sentences) > 0
+	if !isExplained && f.why != "" && len(f.suspects) <= namedMax {
+		named = f.suspects // the essential operations may show another contradiction than f.why
+	}
+	evidence.Named = chooseNamed(essential, named, isExplained)
 	switch {
 	case len(evidence.Sentences) > 0:
 	case ctx.Err() != nil && f.why == "":
 		evidence.Sentences = []string{fmt.Sprintf("These operations have no legal order; the time was over before it "+
 			"was found which one is at fault. It ended no later than %s.", culprit.Subject())}
 	default:
-		evidence.Sentences = explain.Plainly(*evidence, essential, f.why)
+		evidence.Sentences = explain.Plainly(*evidence, withWholeResults(essential, h.Ops), f.why)
 	}
 	for _, op := range evidence.First {
 		evidence.Sentences = append(evidence.Sentences, fmt.Sprintf(
@@ -131,13 +139,52 @@ func restrictToParts(ops []history.Op, parts []string) []history.Op {
 	return shown
 }
 
-// callExplainer calls the model's ExplainContext method if the model has one, and its Explain method otherwise.
-func callExplainer(ctx context.Context, x explainer, ops, essential []history.Op, culprit history.Op) []string {
-	type cancellable interface {
-		ExplainContext(ctx context.Context, ops, essential []history.Op, culprit history.Op) []string
+// withWholeResults returns the operations in some with the results that they have in ops. Only a transaction stays cut
+// down, because its steps on other keys would hide those that matter.
+func withWholeResults(some, ops []history.Op) []history.Op {
+	some = slices.Clone(some)
+	indexes := map[int]int{}
+	for i, op := range some {
+		if op.In.F != history.Txn && !model.IsStep(op) {
+			indexes[op.ID] = i
+		}
 	}
-	if c, ok := x.(cancellable); ok {
-		return c.ExplainContext(ctx, ops, essential, culprit)
+	for i := range ops {
+		if at, ok := indexes[ops[i].ID]; ok {
+			some[at] = ops[i]
+		}
 	}
-	return x.Explain(ops, essential, culprit)
+	return some
+}
+
+// namedMax is the length up to which a proof is drawn whole next to its headline.
+const namedMax = 6
+
+// chooseNamed returns the operations that a reader needs next to the headline, in the order of invocation. named holds
+// those that the model has named, and isExplained says whether it has put the violation into sentences.
+func chooseNamed(essential, named []history.Op, isExplained bool) []history.Op {
+	switch {
+	case len(essential) <= namedMax, isExplained && len(named) == 0:
+		named = slices.Concat(essential, named)
+	case !isExplained:
+		// The ends of a long proof show where it starts, and what cannot follow.
+		named = slices.Concat(essential[:1], essential[len(essential)-namedMax/2:], named)
+	}
+	return violation.Distinct(withoutSetupSteps(slices.Clone(named))...)
+}
+
+// narrate asks the model for sentences about a violation, and for the operations that they name. A model may give neither.
+func (l linearizable) narrate(ctx context.Context, ops, essential []history.Op, culprit history.Op) ([]string, []history.Op) {
+	switch x := l.model.(type) {
+	case cancellableNarrator:
+		return x.NarrateContext(ctx, ops, essential, culprit)
+	case narrator:
+		return x.Narrate(ops, essential, culprit)
+	case cancellableExplainer:
+		return x.ExplainContext(ctx, ops, essential, culprit), nil
+	case explainer:
+		return x.Explain(ops, essential, culprit), nil
+	default:
+		return nil, nil
+	}
 }

@@ -55,7 +55,8 @@ func (l linearizable) explainWithLateAnswers(ctx context.Context, h history.Hist
 		if ctx.Err() != nil || !slices.Equal(shown.Parts, core.Parts) || !slices.Equal(shown.First, core.First) {
 			return // the rest of core would not fit the picture
 		}
-		core.Sentences, core.Picture = shown.Sentences, violation.Shown(shown).Picture
+		named := violation.Distinct(append(slices.Clone(shown.Named), shown.Culprit)...)
+		core.Sentences, core.Picture = shown.Sentences, &checker.Picture{Ops: named, Culprit: shown.Culprit}
 	}
 }
 

@@ -73,6 +73,24 @@ type (
 	}
 )
 
+// These interfaces are variants of explainer. A narrator also returns the operations that its sentences name.
+type (
+	cancellableExplainer interface {
+		ExplainContext(ctx context.Context, ops, some []history.Op, culprit history.Op) []string
+	}
+	narrator interface {
+		Narrate(ops, some []history.Op, culprit history.Op) ([]string, []history.Op)
+	}
+	cancellableNarrator interface {
+		NarrateContext(ctx context.Context, ops, some []history.Op, culprit history.Op) ([]string, []history.Op)
+	}
+)
+
+// rivalFinder is a model that can name the one operation whose result contradicts that of op, without a search.
+type rivalFinder interface {
+	Rival(ops []history.Op, op history.Op) (rival history.Op, found bool)
+}
+
 // boundedModel is a model that cannot check every history. For example, the adds to a counter may overflow an
 // int64. Its method AdmitAll returns an error if the operations of a key are beyond the model's limits.
 type boundedModel interface {

@@ -82,6 +82,8 @@ type finding struct {
 	bad     []history.Op
 	culprit history.Op
 	why     string
+	// suspects holds the operations that why is about, if the model has named them.
+	suspects []history.Op
 	// essential holds a few operations whose results contradict each other, regardless of the outcomes of
 	// all other operations. It is empty if no such operations have been identified.
 	essential  []history.Op

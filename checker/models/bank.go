@@ -339,10 +339,10 @@ func sumsOfBank(ops []history.Op) (model.Sums, bool) {
 	return s, true
 }
 
-// Explain describes a read whose result is impossible. If the read shows the wrong total, Explain says how
+// narrate describes a read whose result is impossible. If the read shows the wrong total, Explain says how
 // much money was created or lost. Otherwise it says that no combination of the transfers leads to that
 // result.
-func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
+func (Bank) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 	last := essential[len(essential)-1]
 	found, isRead := BankState{}.withBalances(last.Out.Value)
 	if last.In.F != history.Read || !isRead {
@@ -361,7 +361,7 @@ func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
 		if is > was {
 			change = fmt.Sprintf("%d came from nowhere", is-was)
 		}
-		return asSentences(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, source, was, change))
+		return tell(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, source, was, change)).about(reads...)
 	}
 	moved, together := filterByFunc(essential, history.Transfer), ""
 	if len(moved) > 0 {
@@ -369,19 +369,19 @@ func (Bank) Explain(ops, essential []history.Op, _ history.Op) []string {
 	}
 	switch {
 	case len(reads) == 1:
-		return asSentences(fmt.Sprintf("%s, but no combination of the transfers begun by then leads there%s",
-			claim, together))
+		return tell(fmt.Sprintf("%s, but no combination of the transfers begun by then leads there%s",
+			claim, together)).about(last).about(lastListed(moved)...)
 	case len(reads) == 2:
 		first := reads[0]
 		outside := func(op history.Op) bool { return !precedes(first, op) || !precedes(op, last) }
 		if len(moved) > 0 && !slices.ContainsFunc(moved, outside) {
-			return asSentences(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in "+
+			return tell(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in "+
 				"between, and no other transfers make up for that", claim, clientName(first), first.On(),
-				first.Out.Value, listRequests(moved)))
+				first.Out.Value, listRequests(moved))).about(reads...).about(lastListed(moved)...)
 		}
-		return asSentences(fmt.Sprintf(
+		return tell(fmt.Sprintf(
 			"%s, and %s's read%s found %s: no combination of transfers leads from one to the other%s",
-			claim, clientName(first), first.On(), first.Out.Value, together))
+			claim, clientName(first), first.On(), first.Out.Value, together)).about(reads...).about(lastListed(moved)...)
 	default:
 		return nil
 	}

@@ -6,23 +6,22 @@ import (
 	"slices"
 
 	"senkei/history"
-	"senkei/internal/base/textfmt"
 )
 
 // This file puts violations of a counter into words. The argument essential holds a few operations whose
 // results contradict each other, whatever the other operations did. The explain functions return nil if they
 // have no sentence for these operations, and the checker then uses a generic message.
 
-// Explain says why a read is impossible, by comparing its result with the range of values that the counter
+// narrate says why a read is impossible, by comparing its result with the range of values that the counter
 // can have had.
-func (Counter) Explain(ops, essential []history.Op, _ history.Op) []string {
+func (Counter) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 	last := essential[len(essential)-1]
 	found, isNumber := counterValue(last.Out.Value)
 	switch reads := filterByFunc(essential, history.Read); {
 	case last.In.F != history.Read:
 		return nil
 	case !isNumber:
-		return asSentences(fmt.Sprintf("%s's read of %s returned %s, which is not a whole number",
+		return tell(fmt.Sprintf("%s's read of %s returned %s, which is not a whole number",
 			clientName(last), objectName("counter", last), last.Out.Value))
 	case len(reads) == 1:
 		return explainSum(ops, essential, last, found)
@@ -48,35 +47,36 @@ func counterValue(v history.Value) (n int64, isNumber bool) {
 
 // explainSum explains a single read whose result, "found", is impossible. It compares that result with the
 // lowest and the highest value that the counter can have had; see changeBounds.
-func explainSum(ops, essential []history.Op, read history.Op, found int64) []string {
+func explainSum(ops, essential []history.Op, read history.Op, found int64) *narrative {
 	// The counter's value is the amount by which it has changed since an imaginary read before the history began.
 	least, most, cited := changeBounds(ops, essential, history.Op{Invoke: -1, Complete: -1}, read)
 	claim := fmt.Sprintf("%s's read of %s%s returned %s",
 		clientName(read), objectName("counter", read), read.On(), read.Out.Value)
+	say := func(sentence string) *narrative { return tell(sentence).about(read).about(lastListed(cited)...) }
 	switch acknowledged := listRequests(cited); {
 	case found < least && len(cited) > 0:
-		return asSentences(fmt.Sprintf("%s, but it stood at %d or more: %s had been acknowledged before the read began",
+		return say(fmt.Sprintf("%s, but it stood at %d or more: %s had been acknowledged before the read began",
 			claim, least, acknowledged))
 	case found > most && len(cited) > 0:
-		return asSentences(fmt.Sprintf("%s, but it stood at %d or less: %s had been acknowledged before the read began",
+		return say(fmt.Sprintf("%s, but it stood at %d or less: %s had been acknowledged before the read began",
 			claim, most, acknowledged))
 	case found < least:
-		return asSentences(fmt.Sprintf("%s, but at least %d had been added by then", claim, least))
+		return say(fmt.Sprintf("%s, but at least %d had been added by then", claim, least))
 	case found > most:
-		return asSentences(fmt.Sprintf("%s, but at most %d had been added by then", claim, most))
+		return say(fmt.Sprintf("%s, but at most %d had been added by then", claim, most))
 	case len(cited)+1 < len(essential): // the proof has operations that the sentence would not name
 		return nil
 	case len(cited) > 0:
-		return asSentences(fmt.Sprintf("%s, but %s had been acknowledged before the read began, "+
+		return say(fmt.Sprintf("%s, but %s had been acknowledged before the read began, "+
 			"and no combination of the other additions makes that sum", claim, acknowledged))
 	default:
-		return asSentences(fmt.Sprintf("%s, but no combination of the additions made by then has that sum", claim))
+		return say(fmt.Sprintf("%s, but no combination of the additions made by then has that sum", claim))
 	}
 }
 
 // explainStep explains why two successive reads contradict each other. It compares the difference between
 // their results with the range of changes that were possible in between.
-func explainStep(ops, essential []history.Op, before, read history.Op) []string {
+func explainStep(ops, essential []history.Op, before, read history.Op) *narrative {
 	was, _ := counterValue(before.Out.Value)
 	least, most, cited := changeBounds(ops, essential, before, read)
 	found, _ := counterValue(read.Out.Value)
@@ -86,17 +86,20 @@ func explainStep(ops, essential []history.Op, before, read history.Op) []string 
 	if len(cited) > 0 {
 		also = ", with " + listRequests(cited)
 	}
+	say := func(sentence string) *narrative {
+		return tell(sentence).about(before, read).about(lastListed(cited)...)
+	}
 	switch {
 	case found-was < least && least == 0:
-		return asSentences(claim + ", but nothing was subtracted in between" + also)
+		return say(claim + ", but nothing was subtracted in between" + also)
 	case found-was < least:
-		return asSentences(fmt.Sprintf("%s, but it had grown by %d at least in between%s", claim, least, also))
+		return say(fmt.Sprintf("%s, but it had grown by %d at least in between%s", claim, least, also))
 	case found-was > most && most == 0:
-		return asSentences(claim + ", but nothing was added in between" + also)
+		return say(claim + ", but nothing was added in between" + also)
 	case found-was > most:
-		return asSentences(fmt.Sprintf("%s, but it had grown by %d at most in between%s", claim, most, also))
+		return say(fmt.Sprintf("%s, but it had grown by %d at most in between%s", claim, most, also))
 	default:
-		return asSentences(claim + ", but no combination of the additions in between makes that difference" + also)
+		return say(claim + ", but no combination of the additions in between makes that difference" + also)
 	}
 }
 
@@ -129,13 +132,4 @@ func changeBounds(ops, essential []history.Op, before, read history.Op) (least, 
 		}
 	}
 	return least, most, cited
-}
-
-// listRequests lists the operations' requests in prose.
-func listRequests(ops []history.Op) string {
-	var names []string
-	for _, op := range ops {
-		names = append(names, op.Request())
-	}
-	return textfmt.Enumerate(names)
 }

@@ -1,6 +1,7 @@
 package models
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -15,17 +16,17 @@ import (
 // whose claim must follow from the operations that the sentence names. If the violation fits no known
 // pattern, the method returns nil, and the caller uses a generic message.
 
-// Explain puts a violation into words. It points out an element that is missing, was never added, or was
+// narrate puts a violation into words. It points out an element that is missing, was never added, or was
 // returned too often.
-func (Set) Explain(ops, essential []history.Op, _ history.Op) []string {
+func (Set) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 	return explainElements(ops, essential, "added")
 }
 
-// Explain puts a violation into words. It recognizes a read that lacks an element, shows elements in the
+// narrate puts a violation into words. It recognizes a read that lacks an element, shows elements in the
 // wrong order, or returns an element more often than it was appended.
-func (List) Explain(ops, essential []history.Op, _ history.Op) []string {
-	if sentences := explainElements(ops, essential, "appended"); sentences != nil {
-		return sentences
+func (List) narrate(ops, essential []history.Op, _ history.Op) *narrative {
+	if told := explainElements(ops, essential, "appended"); told != nil {
+		return told
 	}
 	if len(essential) == 1 {
 		places := map[history.Value]int{}
@@ -34,20 +35,20 @@ func (List) Explain(ops, essential []history.Op, _ history.Op) []string {
 		}
 		return explainAppendOrder(ops, essential[0], places)
 	}
-	return explainDivergentReads(essential)
+	return explainDivergentReads(ops, essential)
 }
 
-// Explain puts a violation into words. It points out an element that is missing, was never enqueued, or was
+// narrate puts a violation into words. It points out an element that is missing, was never enqueued, or was
 // returned too often.
-func (UnorderedQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
+func (UnorderedQueue) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 	return explainElements(ops, essential, "enqueued")
 }
 
-// Explain puts a violation into words. It points out an element that is missing, was never enqueued, or was
+// narrate puts a violation into words. It points out an element that is missing, was never enqueued, or was
 // returned too often. It can also point out an older element that a dequeue skipped.
-func (FIFOQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
-	if sentences := explainElements(ops, essential, "enqueued"); sentences != nil {
-		return sentences
+func (FIFOQueue) narrate(ops, essential []history.Op, _ history.Op) *narrative {
+	if told := explainElements(ops, essential, "enqueued"); told != nil {
+		return told
 	}
 	return explainSkippedElement(essential, "which is older", func(enqueue, dequeue history.Op) bool {
 		return !slices.ContainsFunc(ops, func(op history.Op) bool {
@@ -56,12 +57,12 @@ func (FIFOQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
 	})
 }
 
-// Explain puts a violation into words. It recognizes a dequeue that returned an element although a smaller
+// narrate puts a violation into words. It recognizes a dequeue that returned an element although a smaller
 // one was in the queue. It also recognizes a result that lacks an element, and an element that was returned
 // more often than it was enqueued.
-func (PriorityQueue) Explain(ops, essential []history.Op, _ history.Op) []string {
-	if sentences := explainElements(ops, essential, "enqueued"); sentences != nil {
-		return sentences
+func (PriorityQueue) narrate(ops, essential []history.Op, _ history.Op) *narrative {
+	if told := explainElements(ops, essential, "enqueued"); told != nil {
+		return told
 	}
 	return explainSkippedElement(essential, "which is smaller", func(enqueue, dequeue history.Op) bool {
 		a, _ := parseInt(enqueue.In.Value, math.MaxInt64)
@@ -70,9 +71,9 @@ func (PriorityQueue) Explain(ops, essential []history.Op, _ history.Op) []string
 	})
 }
 
-// Explain puts a violation into words. It points out an element that is missing, was never pushed, or was
+// narrate puts a violation into words. It points out an element that is missing, was never pushed, or was
 // returned too often.
-func (Stack) Explain(ops, essential []history.Op, _ history.Op) []string {
+func (Stack) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 	return explainElements(ops, essential, "pushed")
 }
 
@@ -83,7 +84,7 @@ func (Stack) Explain(ops, essential []history.Op, _ history.Op) []string {
 // element that the dequeue returned. "why" puts the rule into words, such as "which is older".
 func explainSkippedElement(
 	essential []history.Op, why string, goesFirst func(enqueue, dequeue history.Op) bool,
-) []string {
+) *narrative {
 	if len(essential) != 2 {
 		return nil
 	}
@@ -93,7 +94,7 @@ func explainSkippedElement(
 	if !tookElement || !addedBefore || !goesFirst(enqueue, dequeue) {
 		return nil
 	}
-	return asSentences(fmt.Sprintf("%s's %s%s returned %s, but %s, %s, was in the queue: "+
+	return tell(fmt.Sprintf("%s's %s%s returned %s, but %s, %s, was in the queue: "+
 		"%s had enqueued it%s %s the %s began, and nobody can have taken it",
 		clientName(dequeue), dequeue.In.F.Noun(), dequeue.On(), dequeue.Out.Value, enqueue.In.Value, why,
 		clientName(enqueue), enqueue.On(), textfmt.RelativeTime(dequeue.Start-enqueue.End, "before"),
@@ -123,9 +124,9 @@ func returnedElements(op history.Op) []history.Value {
 //   - A result lacks an element, although another operation shows that the element was there.
 //
 // The argument put is the verb to use for adding an element, such as "enqueued".
-func explainElements(ops, essential []history.Op, put string) []string {
-	if sentences := explainDuplicate(ops, essential, put); sentences != nil {
-		return sentences
+func explainElements(ops, essential []history.Op, put string) *narrative {
+	if told := explainDuplicate(ops, essential, put); told != nil {
+		return told
 	}
 	if len(essential) == 1 {
 		return explainMissingInitial(ops, essential[0])
@@ -147,15 +148,15 @@ func explainElements(ops, essential []history.Op, put string) []string {
 	case isRemoval(read) && len(found) > 0: // taking one element does not show that another is missing
 		return nil
 	case isRemoval(read) && addsElement(before.In.F):
-		return asSentences(fmt.Sprintf("%s found nothing, but %s had %s %s%s %s, and nobody can have taken it",
+		return tell(fmt.Sprintf("%s found nothing, but %s had %s %s%s %s, and nobody can have taken it",
 			claim, clientName(before), put, before.In.Value, before.On(), when))
 	case addsElement(before.In.F) && !slices.Contains(found, before.In.Value):
-		return asSentences(fmt.Sprintf("%s lacks %s, which %s had %s%s %s",
+		return tell(fmt.Sprintf("%s lacks %s, which %s had %s%s %s",
 			claim, before.In.Value, clientName(before), put, before.On(), when))
 	case read.In.F == history.Read && before.In.F == history.Read:
 		for _, v := range returnedElements(before) {
 			if !slices.Contains(found, v) {
-				return asSentences(fmt.Sprintf("%s lacks %s, which %s's read%s had returned %s",
+				return tell(fmt.Sprintf("%s lacks %s, which %s's read%s had returned %s",
 					claim, v, clientName(before), before.On(), when))
 			}
 		}
@@ -164,7 +165,7 @@ func explainElements(ops, essential []history.Op, put string) []string {
 }
 
 // explainMissingInitial explains a read that lacks one of the initial elements.
-func explainMissingInitial(ops []history.Op, read history.Op) []string {
+func explainMissingInitial(ops []history.Op, read history.Op) *narrative {
 	found := returnedElements(read)
 	tookElement := isRemoval(read) && len(found) > 0
 	if addsElement(read.In.F) || tookElement {
@@ -176,7 +177,7 @@ func explainMissingInitial(ops []history.Op, read history.Op) []string {
 			if !read.In.F.Looks() {
 				gone = ", and nobody can have taken it"
 			}
-			return asSentences(fmt.Sprintf("%s's %s%s lacks %s, which was there from the beginning%s",
+			return tell(fmt.Sprintf("%s's %s%s lacks %s, which was there from the beginning%s",
 				clientName(read), read.In.F.Noun(), read.On(), op.In.Value, gone))
 		}
 	}
@@ -188,7 +189,7 @@ func explainMissingInitial(ops []history.Op, read history.Op) []string {
 //
 // Two removals that return the same element need it to have been added twice. Two reads do not, because a
 // read leaves the element in place.
-func explainDuplicate(ops, essential []history.Op, put string) []string {
+func explainDuplicate(ops, essential []history.Op, put string) *narrative {
 	last := essential[len(essential)-1]
 	for _, v := range returnedElements(last) {
 		returned, added := 0, 0
@@ -214,16 +215,16 @@ func explainDuplicate(ops, essential []history.Op, put string) []string {
 		case returned <= added:
 		case last.In.F.Looks() && len(essential) > 1:
 		case added == 0:
-			return asSentences(fmt.Sprintf("%s, which nobody had %s", claim, put))
+			return cmp.Or(tellDenied(claim, ops, last, v), tell(fmt.Sprintf("%s, which nobody had %s", claim, put)))
 		case len(essential) == 1:
-			return asSentences(fmt.Sprintf("%s %s, but it was %s %s",
+			return tell(fmt.Sprintf("%s %s, but it was %s %s",
 				claim, timesInWords(returned), put, timesInWords(added)))
 		default:
 			times := timesInWords(returned) + ", to " + listClients(essential)
 			if allFromClient(clientName(last), essential) {
 				times = "to " + clientName(last) + " " + timesInWords(returned)
 			}
-			return asSentences(fmt.Sprintf("%s was returned %s, but it was %s %s", v, times, put, timesInWords(added)))
+			return tell(fmt.Sprintf("%s was returned %s, but it was %s %s", v, times, put, timesInWords(added)))
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package models_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -51,9 +52,9 @@ func TestEachModelExplainsViolations(t *testing.T) {
 		{"a text of what nobody appended", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("3", "read", "k1", "null", `"1;7;"`),
 			[]string{`Process 3's read of k1 on n3 returned "1;7;", but nobody had stored or appended what "7;" begins with.`}},
 		{"a text whose pieces changed places", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;1;"`),
-			[]string{`Process 3's read of k1 on n3 returned "2;1;", which has "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
+			[]string{`Process 3's read of k1 on n3 returned "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
 		{"a list whose elements changed places", specs.List, line("1", "append", "k1", "1", "1") + line("2", "append", "k1", "2", "2") + line("3", "read", "k1", "null", "[2,1]"),
-			[]string{"Process 3's read of k1 on n3 returned [2,1], which has 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2.", "Only operations on 1 and 2 are shown: they prove the violation."}},
+			[]string{"Process 3's read of k1 on n3 returned 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2.", "Only operations on 1 and 2 are shown: they prove the violation."}},
 		{"a bank that loses money", specs.Bank, line("1", "read", "k1", "null", `{"a":60,"b":40}`) + line("2", "read", "k1", "null", `{"a":60,"b":30}`),
 			[]string{`Process 2's read on n2 found {"a":60,"b":30}, which makes 90, but process 1's read on n1 found 100: 10 were lost.`}},
 		{"a name that is given twice", specs.IDs, line("1", "generate", "k1", "null", "7") + line("2", "generate", "k1", "null", "8") + line("3", "generate", "k1", "null", "7"),
@@ -123,6 +124,15 @@ func TestExplanationOmitsUnneededRevisions(t *testing.T) {
 `)
 	require.Contains(t, story[0], "returned 380, which had been overwritten")
 	require.NotContains(t, strings.Join(story, " "), "revision")
+}
+
+func TestBothHoldersOfANameAreNamedInALongHistory(t *testing.T) {
+	var lines strings.Builder
+	for i := range 1000 {
+		lines.WriteString(line("1", "generate", "k1", "null", strconv.Itoa(i)))
+	}
+	lines.WriteString(line("2", "generate", "k1", "null", "400"))
+	require.Equal(t, "Name 400 was given twice: to process 1 on n1 and to process 2 on n2.", explainLines(t, specs.IDs, lines.String())[0])
 }
 
 func TestAWatchThatReturnsAFailedWriteNamesIt(t *testing.T) {

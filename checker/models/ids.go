@@ -60,25 +60,30 @@ func (IDs) prune(ops []history.Op) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return !isAcked(op) })
 }
 
-// Explain puts a violation into words. It points out the clients that received a duplicate ID, or no ID.
-func (IDs) Explain(ops, essential []history.Op, culprit history.Op) []string {
-	// In a long history, the search for the essential operations may give up before only two are left.
-	other := slices.IndexFunc(ops, func(op history.Op) bool {
-		return op.ID != culprit.ID && !model.IsStep(op) && isAcked(op) && op.Out.Value == culprit.Out.Value
-	})
-	if len(essential) != 2 && other >= 0 && culprit.Out.Value != history.Absent {
-		essential = []history.Op{ops[other], culprit}
+// Rival returns the other request that got the same ID as op. In a long history, a search would give up before only
+// these two are left.
+func (IDs) Rival(ops []history.Op, op history.Op) (rival history.Op, found bool) {
+	for _, other := range ops {
+		isEarlier := other.ID != op.ID && !model.IsStep(other) && isAcked(other) && other.Complete <= op.Complete
+		if isEarlier && other.Out.Value == op.Out.Value && op.Out.Value != history.Absent {
+			return other, true
+		}
 	}
+	return history.Op{}, false
+}
 
-	switch {
-	case len(essential) == 2 && essential[0].Out.Value == essential[1].Out.Value:
-		return asSentences(fmt.Sprintf("name %s was given twice: to %s%s and to %s%s",
-			essential[0].Out.Value, clientName(essential[0]), essential[0].On(), clientName(essential[1]),
-			essential[1].On()))
+// narrate puts a violation into words. It points out the clients that received a duplicate ID, or no ID.
+func (i IDs) narrate(ops, _ []history.Op, culprit history.Op) *narrative {
+	switch rival, found := i.Rival(ops, culprit); {
+	case found:
+		pair := []history.Op{rival, culprit}
+		slices.SortStableFunc(pair, func(a, b history.Op) int { return a.Invoke - b.Invoke })
+		return tell(fmt.Sprintf("name %s was given twice: to %s%s and to %s%s",
+			culprit.Out.Value, clientName(pair[0]), pair[0].On(), clientName(pair[1]), pair[1].On())).about(pair...)
 	case culprit.Out.Value == history.Absent:
-		return asSentences(fmt.Sprintf("%s was given no name", clientName(culprit)))
+		return tell(fmt.Sprintf("%s was given no name", clientName(culprit))).about(culprit)
 	default:
-		return asSentences(fmt.Sprintf("name %s was given to %s%s, but it had been given before the history began",
-			culprit.Out.Value, clientName(culprit), culprit.On()))
+		return tell(fmt.Sprintf("name %s was given to %s%s, but it had been given before the history began",
+			culprit.Out.Value, clientName(culprit), culprit.On())).about(culprit)
 	}
 }

@@ -13,9 +13,9 @@ import (
 // essential operations are a few operations whose results contradict each other, whatever the other
 // operations did. The culprit is the operation whose completion made the history non-linearizable.
 
-// Explain describes a read whose result lacks some text, has text in the wrong order, or has text that no
-// write or append supplied. If appends play no part in the violation, it defers to Register.Explain.
-func (KV) Explain(ops, essential []history.Op, culprit history.Op) []string {
+// narrate describes a read whose result lacks some text, has text in the wrong order, or has text that no
+// write or append supplied. If appends play no part in the violation, it defers to Register.narrate.
+func (KV) narrate(ops, essential []history.Op, culprit history.Op) *narrative {
 	appends := func(op history.Op) bool { return op.In.F == history.Append }
 	appended := func(op history.Op) bool {
 		found, _ := observedValue(op)
@@ -24,7 +24,7 @@ func (KV) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	}
 	if !slices.ContainsFunc(ops, appends) ||
 		!slices.ContainsFunc(append([]history.Op{culprit}, essential...), appended) {
-		return Register{}.Explain(ops, essential, culprit)
+		return Register{}.narrate(ops, essential, culprit)
 	}
 	last := essential[len(essential)-1]
 	found, ok := observedValue(last)
@@ -35,13 +35,12 @@ func (KV) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	}
 	if len(essential) == 1 {
 		if rest := unexplainedSuffix(ops, last, text); rest != "" {
-			return asSentences(fmt.Sprintf("%s, but nobody had stored or appended what %s begins with",
-				describeObservation(last, found), history.Text(rest)))
+			return explainForeignText(ops, last, found, rest)
 		}
-		if sentences := explainAppendOrder(ops, last, pieceOffsets(ops, text)); sentences != nil {
-			return sentences
+		if told := explainAppendOrder(ops, last, pieceOffsets(ops, text)); told != nil {
+			return told
 		}
-		return asSentences(describeObservation(last, found) +
+		return tell(describeObservation(last, found) +
 			", but no order of the writes and appends gives that text")
 	}
 	before := essential[0]
@@ -55,15 +54,36 @@ func (KV) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	case !precedes(before, last):
 		return nil
 	case appends(before) && !strings.Contains(text, piece):
-		return asSentences(fmt.Sprintf("%s without %s, which %s had appended%s %s the %s began",
+		return tell(fmt.Sprintf("%s without %s, which %s had appended%s %s the %s began",
 			describeObservation(last, found), before.In.Value, clientName(before), before.On(),
 			textfmt.RelativeTime(last.Start-before.End, "before"), last.In.F.Noun()))
 	case known && !appends(before):
-		return asSentences(fmt.Sprintf("%s after %s, and nothing in between can have made the one of the other",
+		return tell(fmt.Sprintf("%s after %s, and nothing in between can have made the one of the other",
 			describeObservation(last, found), shown))
 	default:
 		return nil
 	}
+}
+
+// explainForeignText describes a read that found a text whose end, rest, begins with nothing that was stored.
+func explainForeignText(ops []history.Op, read history.Op, found history.Value, rest string) *narrative {
+	seen := describeObservation(read, found)
+
+	// Of the failed requests that fit, the longest is the likeliest.
+	var failed history.Value
+	for _, op := range ops {
+		piece, _ := op.In.Value.Text()
+		fits := piece != "" && strings.HasPrefix(rest, piece) && len(op.In.Value) > len(failed)
+		if fits && op.Outcome == history.Failed && !precedes(read, op) {
+			failed = op.In.Value
+		}
+	}
+	if failed != history.Absent {
+		if told := tellDenied(seen, ops, read, failed); told != nil {
+			return told
+		}
+	}
+	return tell(fmt.Sprintf("%s, but nobody had stored or appended what %s begins with", seen, history.Text(rest)))
 }
 
 // pieceOffsets splits a text into pieces, each of which is a string that some operation wrote or appended. It

@@ -15,12 +15,12 @@ import (
 // parameter essential. Each function here recognizes one kind of contradiction. If none matches, the result is
 // nil, and the checker uses a generic message.
 
-// Explain puts a violation into words. It recognizes an impossible offset, such as one that was given to two
+// narrate puts a violation into words. It recognizes an impossible offset, such as one that was given to two
 // appends, and a poll that returned nothing although the log had entries. It also recognizes an entry that
 // was returned more often than it was appended.
-func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
-	if sentences := explainOffsets(ops, essential); sentences != nil {
-		return sentences
+func (Log) narrate(ops, essential []history.Op, _ history.Op) *narrative {
+	if told := explainOffsets(ops, essential); told != nil {
+		return told
 	}
 	last := essential[len(essential)-1]
 	if last.In.F == history.Append {
@@ -37,19 +37,19 @@ func (Log) Explain(ops, essential []history.Op, _ history.Op) []string {
 	if !allHaveFunc(others, history.Append) || !allBefore(others, last) {
 		return nil
 	}
-	return asSentences(fmt.Sprintf(
+	return tell(fmt.Sprintf(
 		"%s returned nothing, but the log was longer: %s had been acknowledged before the poll began",
-		last.Request(), listRequests(others)))
+		last.Request(), listRequests(others))).about(last).about(lastListed(others)...)
 }
 
 // explainSkip describes a poll that lacks the entry of an acknowledged append, and has the entry v in its place. It
 // returns nil if the two operations are of another kind. A poll does not state offsets, so the sentence names none.
-func explainSkip(appended, poll history.Op, v history.Value) []string {
+func explainSkip(appended, poll history.Op, v history.Value) *narrative {
 	isPair := appended.In.F == history.Append && poll.In.F == history.Poll
 	if !isPair || slices.Contains(returnedElements(poll), appended.In.Value) {
 		return nil
 	}
-	return asSentences(fmt.Sprintf("%s was acknowledged, but %s's poll%s skipped %s and returned %s instead",
+	return tell(fmt.Sprintf("%s was acknowledged, but %s's poll%s skipped %s and returned %s instead",
 		appended.Request(), clientName(poll), poll.On(), appended.In.Value, v))
 }
 
@@ -60,7 +60,7 @@ func explainSkip(appended, poll history.Op, v history.Value) []string {
 //   - An append got an offset that is malformed, negative, or beyond the end of the log.
 //   - Two appends got the same offset.
 //   - An append got a lower offset than an earlier append.
-func explainOffsets(ops, essential []history.Op) []string {
+func explainOffsets(ops, essential []history.Op) *narrative {
 	last := essential[len(essential)-1]
 	if len(essential) == 1 && last.In.F == history.Append {
 		return explainInvalidOffset(ops, last)
@@ -73,13 +73,13 @@ func explainOffsets(ops, essential []history.Op) []string {
 	for _, offset := range slices.Sorted(maps.Keys(found)) {
 		v := found[offset]
 		if other, known := at[offset]; known && other != v {
-			if sentences := explainSkip(first, last, v); sentences != nil {
-				return sentences
+			if told := explainSkip(first, last, v); told != nil {
+				return told
 			}
-			if sentences := explainSkip(last, first, other); sentences != nil {
-				return sentences
+			if told := explainSkip(last, first, other); told != nil {
+				return told
 			}
-			return asSentences(fmt.Sprintf("offset %d holds two entries: %s%s found %s there, and %s%s found %s",
+			return tell(fmt.Sprintf("offset %d holds two entries: %s%s found %s there, and %s%s found %s",
 				offset,
 				clientName(first), first.On(), other, clientName(last), last.On(), v))
 		}
@@ -88,11 +88,11 @@ func explainOffsets(ops, essential []history.Op) []string {
 	y, isOffsetToo := parseInt(last.Out.Value, math.MaxInt64)
 	offsets := allHaveFunc(essential, history.Append) && isOffset && isOffsetToo
 	if offsets && x == y {
-		return asSentences(fmt.Sprintf("offset %d was given twice: to %s and to %s",
+		return tell(fmt.Sprintf("offset %d was given twice: to %s and to %s",
 			x, first.Request(), last.Request()))
 	}
 	if offsets && y < x && precedes(first, last) {
-		return asSentences(fmt.Sprintf("%s got offset %d after %s had got offset %d",
+		return tell(fmt.Sprintf("%s got offset %d after %s had got offset %d",
 			last.Request(), y, first.Request(), x))
 	}
 	return nil
@@ -101,21 +101,21 @@ func explainOffsets(ops, essential []history.Op) []string {
 // explainTakenOffset explains an append that returned an offset which was already taken. A log assigns the
 // offsets 0, 1, 2 and so on, without gaps. So if two appends had ended before a third began, offsets 0 and 1
 // were taken, and the third cannot have got either.
-func explainTakenOffset(essential []history.Op) []string {
+func explainTakenOffset(essential []history.Op) *narrative {
 	last, others := essential[len(essential)-1], essential[:len(essential)-1]
 	offset, isOffset := parseInt(last.Out.Value, math.MaxInt64)
 	followsAppends := allHaveFunc(others, history.Append) && allBefore(others, last)
 	if !isOffset || offset >= int64(len(others)) || !followsAppends {
 		return nil
 	}
-	return asSentences(fmt.Sprintf(
+	return tell(fmt.Sprintf(
 		"%s got offset %d, but the log was longer: %s had been acknowledged before the append began",
-		last.Request(), offset, listRequests(others)))
+		last.Request(), offset, listRequests(others))).about(last).about(lastListed(others)...)
 }
 
 // explainInvalidOffset explains an append that returned a malformed or negative offset. It also explains an
 // offset that is too high, such as offset 5 when only two other appends can have come first.
-func explainInvalidOffset(ops []history.Op, op history.Op) []string {
+func explainInvalidOffset(ops []history.Op, op history.Op) *narrative {
 	offset, isOffset := parseInt(op.Out.Value, math.MaxInt64)
 	others := 0
 	for _, other := range ops {
@@ -126,10 +126,10 @@ func explainInvalidOffset(ops []history.Op, op history.Op) []string {
 	}
 	switch {
 	case !isOffset || offset < 0:
-		return asSentences(fmt.Sprintf("%s got offset %s, but offsets are whole numbers from 0 on",
+		return tell(fmt.Sprintf("%s got offset %s, but offsets are whole numbers from 0 on",
 			op.Request(), op.Out.Value))
 	case offset > int64(others):
-		return asSentences(fmt.Sprintf("%s got offset %d, but at most %s can have been there before",
+		return tell(fmt.Sprintf("%s got offset %d, but at most %s can have been there before",
 			op.Request(), offset, textfmt.Count(int(others), "entry")))
 	default:
 		return nil

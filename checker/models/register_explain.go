@@ -3,6 +3,7 @@ package models
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"senkei/checker/model"
 	"senkei/history"
@@ -10,7 +11,7 @@ import (
 )
 
 // This file puts violations of a register into words. Each explain method recognizes one pattern, and returns
-// nil if the pattern does not fit. To add a pattern, list its method in Register.Explain, which tries them in
+// nil if the pattern does not fit. To add a pattern, list its method in Register.narrate, which tries them in
 // order. A sentence may call a value older or newer only if the history proves it.
 //
 // The comments use these terms:
@@ -18,14 +19,14 @@ import (
 //   - The essential operations are a few operations whose results contradict each other.
 //   - The culprit is the operation whose completion made the history non-linearizable.
 
-// Explain recognizes a compare-and-set that was refused although it found the expected value, an
+// narrate recognizes a compare-and-set that was refused although it found the expected value, an
 // observed value that was never stored, a lost update, and a stale read.
-func (Register) Explain(ops, essential []history.Op, culprit history.Op) []string {
+func (Register) narrate(ops, essential []history.Op, culprit history.Op) *narrative {
 	t := explanation{ops: ops, essential: essential, culprit: culprit}
-	for _, explain := range []func() []string{t.explainWrongRefusal, t.explainNeverStored, t.explainLostUpdate,
+	for _, explain := range []func() *narrative{t.explainWrongRefusal, t.explainNeverStored, t.explainLostUpdate,
 		t.explainOldRevision, t.explainStaleRead, t.explainReappearance, t.explainOppositeOrders} {
-		if sentences := explain(); sentences != nil {
-			return sentences
+		if told := explain(); told != nil {
+			return told
 		}
 	}
 	return nil
@@ -53,12 +54,12 @@ func describeObservation(op history.Op, v history.Value) string {
 }
 
 // explainWrongRefusal describes a compare-and-set that was refused although it found the expected value.
-func (e explanation) explainWrongRefusal() []string {
+func (e explanation) explainWrongRefusal() *narrative {
 	for _, c := range e.essential {
 		if isRefusedCAS(&c) && c.Out.Value == c.In.Expect {
-			return asSentences(fmt.Sprintf(
+			return tell(fmt.Sprintf(
 				"%s from %s to %s was refused although it found %s, which is what it expected",
-				c.Subject(), c.In.Expect, c.In.Value, c.Out.Value))
+				c.Subject(), c.In.Expect, c.In.Value, c.Out.Value)).about(c)
 		}
 	}
 	return nil
@@ -66,22 +67,36 @@ func (e explanation) explainWrongRefusal() []string {
 
 // explainNeverStored describes an operation that observed a value which nobody had written. It also describes
 // a read that found the register absent despite an initial value.
-func (e explanation) explainNeverStored() []string {
+func (e explanation) explainNeverStored() *narrative {
 	// e.culprit is the operation whose completion made the history illegal, but the bad value may have been seen by
 	// another operation, so check e.essential too. Say that a read returns 5 while a compare-and-set to 5 is
 	// running. The history becomes illegal only when the compare-and-set is refused, yet it is the read that saw
-	// the 5.
-	for _, op := range append([]history.Op{e.culprit}, e.essential...) {
+	// the 5. The read need not even be essential, if the refusal is impossible by itself.
+	for _, op := range slices.Concat(e.observersOfCulprit(), []history.Op{e.culprit}, e.essential) {
 		v, ok := observedValue(op)
 		if !ok {
 			continue
 		}
 		if v != history.Absent && e.lacksOrigin(op, v) {
-			return asSentences(describeObservation(op, v) + e.whyNotStored(op, v) + e.initialHint(op, v))
+			return e.tellNotStored(op, v)
 		}
 		if first := e.initialValue(); v == history.Absent && first != history.Absent && len(e.essential) == 1 {
-			return asSentences(fmt.Sprintf("%s, but the object began with %s, and nothing can have removed it",
-				describeObservation(op, v), first))
+			return tell(fmt.Sprintf("%s, but the object began with %s, and nothing can have removed it",
+				describeObservation(op, v), first)).about(op)
+		}
+	}
+	return nil
+}
+
+// observersOfCulprit returns the first operation that had seen the value of the culprit, if that is a refused
+// compare-and-set.
+func (e explanation) observersOfCulprit() []history.Op {
+	if !isRefusedCAS(&e.culprit) {
+		return nil
+	}
+	for _, op := range e.ops {
+		if v, ok := observedValue(op); ok && v == e.culprit.In.Value && op.Complete < e.culprit.Complete {
+			return []history.Op{op}
 		}
 	}
 	return nil
@@ -104,71 +119,46 @@ func (e explanation) lacksOrigin(observer history.Op, v history.Value) bool {
 	return isWholeProof && !slices.ContainsFunc(storers, introduces)
 }
 
-// whyNotStored returns a clause that explains why observer should not have seen v. For example, the only write of
-// v may have failed, or begun too late.
-//
-// If a compare-and-set to v was refused, the clause names it, because the store may have applied it anyway.
-func (e explanation) whyNotStored(observer history.Op, v history.Value) string {
-	if refused := e.describeRefusals(observer, v); len(refused) > 0 {
-		return ", which nobody had stored: " + textfmt.Enumerate(refused)
+// tellNotStored explains why observer should not have seen v. For example, the only write of v may have failed, or
+// begun too late.
+func (e explanation) tellNotStored(observer history.Op, v history.Value) *narrative {
+	seen := describeObservation(observer, v)
+	told := tellDenied(seen, e.ops, observer, v)
+	if told == nil {
+		why, named := e.whyNotStored(observer, v)
+		told = tell(seen + why).about(observer).about(named...)
 	}
-	circular := ""
+	told.sentences[0] = strings.TrimSuffix(told.sentences[0], ".") + e.initialHint(observer, v) + "."
+	return told
+}
+
+// whyNotStored returns a clause about a value that no earlier request was to introduce, and the operations that it names.
+func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause string, named []history.Op) {
+	const unstored = ", which no operation had stored"
 	for _, op := range e.ops {
-		if op.In.F == history.Read || op.In.Value != v {
-			continue
-		}
-		if op.In.F == history.CAS && op.In.Expect == v && op.ID != observer.ID {
-			circular = fmt.Sprintf(", which nobody had stored: %s needed it to be there already", op.Request())
-			continue
-		}
-		_, stored := storedValue(op)
 		switch {
+		case op.In.ReadOnly() || op.In.Value != v:
+		case op.In.F == history.CAS && op.In.Expect == v && op.ID != observer.ID:
+			clause, named = fmt.Sprintf("%s: %s needed it to be there already", unstored, op.Request()), []history.Op{op}
 		case op.ID == observer.ID:
-			return fmt.Sprintf(", a value that only this %s was to store", op.In.F.Noun())
-		case stored: // op stored v, but began after the culprit had ended
-			return fmt.Sprintf(" before anyone had asked to store it: %s began %s the %s had ended",
-				op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"), observer.In.F.Noun())
-		case op.Outcome == history.Failed && op.Invoke < observer.Complete:
-			return ", so " + describeRefusedWrite(op)
-		case op.Outcome == history.Failed:
-			return fmt.Sprintf(", which nobody had stored: %s began only later, and failed", op.Request())
+			return fmt.Sprintf(", a value that only this %s was to store", op.In.F.Noun()), nil
 		default:
-			return fmt.Sprintf(", which nobody had stored: %s was refused because it found %s",
-				op.Request(), op.Out.Value)
+			return fmt.Sprintf(" before anyone had asked to store it: %s began %s the %s had ended",
+				op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"), observer.In.F.Noun()), []history.Op{op}
 		}
 	}
-	if circular != "" {
-		return circular
+	if clause != "" {
+		return clause, named
 	}
-	return ", which no operation ever stored" + e.describeLastWrite(observer)
-}
 
-// describeRefusedWrite returns a clause about a failed write whose value was observed. It has no colon, so that a verdict
-// which is abridged at one still names the write.
-func describeRefusedWrite(write history.Op) string {
-	return write.Request() + " took effect although it was reported as failed"
-}
-
-// describeRefusals lists the refused attempts to set the register to v, with one phrase for each
-// compare-and-set. The phrases go into a message that explains why observer, an operation that returned v,
-// should not have seen that value.
-//
-// Attempts that began after observer had ended are left out. After three phrases, the rest are summed up, as
-// in "2 more were refused".
-func (e explanation) describeRefusals(observer history.Op, v history.Value) []string {
-	const most = 3
-	var all []string
-	for i := range e.ops {
-		op := &e.ops[i]
-		triedToIntroduce := isRefusedCAS(op) && op.In.Value == v && op.In.Expect != v
-		if triedToIntroduce && op.ID != observer.ID && !precedes(observer, *op) {
-			all = append(all, fmt.Sprintf("%s was refused because it found %s", op.Request(), op.Out.Value))
+	// Seeing the last write next to the value helps the user to spot a near miss, such as a wrong digit.
+	for _, op := range slices.Backward(e.ops) {
+		requestsStore := op.In.Value != history.Absent && !op.In.ReadOnly() && !model.IsStep(op)
+		if requestsStore && op.Invoke < observer.Complete && op.ID != observer.ID {
+			return unstored + "; the last request to store was " + op.Request(), []history.Op{op}
 		}
 	}
-	if more := len(all) - most; more > 0 {
-		return append(all[:most], fmt.Sprintf("%d more were refused", more))
-	}
-	return all
+	return unstored, nil
 }
 
 // initialHint returns a remark that points the user to the --initial flag, because forgetting that flag is a
@@ -197,22 +187,9 @@ func (e explanation) initialValue() history.Value {
 	return v
 }
 
-// describeLastWrite returns a clause that names the last attempt to write before observer ended. It is used
-// when observer returned a value that nobody wrote. Seeing the last write next to that value helps the user to
-// spot a near miss, such as a value that is off by one digit.
-func (e explanation) describeLastWrite(observer history.Op) string {
-	for _, op := range slices.Backward(e.ops) {
-		requestsStore := op.In.Value != history.Absent && !model.IsStep(op)
-		if requestsStore && op.Invoke < observer.Complete && op.ID != observer.ID {
-			return "; the last request to store was " + op.Request()
-		}
-	}
-	return ""
-}
-
 // explainLostUpdate describes two compare-and-sets that both replaced a value that was stored only once. The proof may
 // show their effects only by operations that observed their values.
-func (e explanation) explainLostUpdate() []string {
+func (e explanation) explainLostUpdate() *narrative {
 	if len(e.essential) != 2 {
 		return nil
 	}
@@ -232,7 +209,7 @@ func (e explanation) explainLostUpdate() []string {
 	if v == history.Absent {
 		headline = fmt.Sprintf("%s from nothing to %s took effect, but so did %s",
 			last.Subject(), last.In.Value, first.Request())
-		rule = "nothing ever removed the value, so at most one compare-and-set can have found nothing"
+		rule = "no operation had deleted the key, so at most one compare-and-set can have found it empty"
 	}
 
 	for _, op := range e.essential {
@@ -240,7 +217,7 @@ func (e explanation) explainLostUpdate() []string {
 			headline += "; " + describeObservation(op, op.Out.Value)
 		}
 	}
-	return asSentences(headline, rule)
+	return tell(headline, rule).about(first, last)
 }
 
 // originOf returns op if it is an update, and otherwise the only operation that can have stored the value that op
@@ -264,7 +241,7 @@ func (e explanation) originOf(op history.Op) history.Op {
 //	write 2    |--|
 //	read = 1        |------|   so 1 came last
 //	read = 2           |--|    so 2 came last
-func (e explanation) explainOppositeOrders() []string {
+func (e explanation) explainOppositeOrders() *narrative {
 	if len(e.essential) != 2 {
 		return nil
 	}
@@ -274,8 +251,9 @@ func (e explanation) explainOppositeOrders() []string {
 		return nil
 	}
 
-	return asSentences(fmt.Sprintf("%s, but %s; no order of %s and %s explains both results",
-		describeObservation(a, a.Out.Value), describeObservation(b, b.Out.Value), first.Request(), second.Request()))
+	return tell(fmt.Sprintf("%s, but %s; no order of %s and %s explains both results",
+		describeObservation(a, a.Out.Value), describeObservation(b, b.Out.Value), first.Request(), second.Request()),
+	).about(first, second)
 }
 
 // valueAfter returns the register's value just after op, if op's result reveals it.

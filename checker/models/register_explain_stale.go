@@ -13,7 +13,7 @@ import (
 
 // explainOldRevision describes two operations whose revisions went backwards: the first ended before the second
 // began, yet the second got the lower revision.
-func (e explanation) explainOldRevision() []string {
+func (e explanation) explainOldRevision() *narrative {
 	for _, late := range e.essential {
 		for _, early := range e.essential {
 			newer, known := valueAfter(early)
@@ -31,18 +31,18 @@ func (e explanation) explainOldRevision() []string {
 			lapse, at := textfmt.RelativeTime(late.Start-early.End, "before"), fmt.Sprintf(" at revision %d",
 				early.Out.Revision)
 			if _, stored := storedValue(late); stored {
-				return asSentences(fmt.Sprintf("%s got revision %d, but %s %s the %s began",
+				return tell(fmt.Sprintf("%s got revision %d, but %s %s the %s began",
 					late.Request(), late.Out.Revision, e.describeWitness(early, newer, at), lapse, late.In.F.Noun()),
-					"each change of a key has to get a greater revision than all before")
+					"each change of a key has to get a greater revision than all before").about(early, late)
 			}
 			// If the timing alone shows that the older value had been overwritten, describe an ordinary stale read.
 			// That is easier to follow than an argument about revisions.
 			if e.replacedInRealTime(older, early) {
 				return e.describeOverwrite(late, older, early, nil)
 			}
-			return asSentences(fmt.Sprintf("%s, of revision %d, which had been overwritten: %s %s the %s began",
+			return tell(fmt.Sprintf("%s, of revision %d, which had been overwritten: %s %s the %s began",
 				describeObservation(late, older), late.Out.Revision, e.describeWitness(early, newer, at), lapse,
-				late.In.F.Noun()))
+				late.In.F.Noun())).about(early, late)
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (e explanation) replacedInRealTime(old history.Value, newerOp history.Op) b
 //	read = 1   |--|               optional: shows that 1 is older than 2
 //	write 2          |--|         the witness: writes or reads another value
 //	read = 1               |--|   the stale operation
-func (e explanation) explainStaleRead() []string {
+func (e explanation) explainStaleRead() *narrative {
 	for _, late := range slices.Backward(e.essential) {
 		found, ok := observedValue(late)
 		if !ok {
@@ -120,14 +120,18 @@ func (e explanation) mayShowLateSwap(observer, write history.Op) bool {
 }
 
 // describeLateSwap describes the pattern of [explanation.mayShowLateSwap].
-func (e explanation) describeLateSwap(observer, write history.Op) []string {
+func (e explanation) describeLateSwap(observer, write history.Op) *narrative {
 	swap := e.originOf(observer)
-	return asSentences(
+	unexpected := "did not hold " + swap.In.Expect.String()
+	if swap.In.Expect == history.Absent {
+		unexpected = "was not empty"
+	}
+	return tell(
 		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
 			describeObservation(observer, observer.Out.Value), write.Request(), swap.Request()),
-		fmt.Sprintf("either %s was stored when the register did not hold %s, or %s's result is out of date",
-			swap.In.Value, swap.In.Expect, observer.Who()),
-	)
+		fmt.Sprintf("either %s was stored when the register %s, or %s's result is out of date",
+			swap.In.Value, unexpected, observer.Who()),
+	).about(observer, write, swap)
 }
 
 // wasStoredAfter reports whether the first operation's value is certainly newer than the second operation's.
@@ -170,14 +174,13 @@ func (e explanation) isCertainlyNewer(newerOp history.Op, old history.Value) boo
 // explainDisagreement describes two reads that differ although nothing was written in between. For example,
 // writes of 1 and 2 both end, then one read returns 1, and the next read returns 2. One of the reads is
 // stale, and the history does not show which.
-func (e explanation) explainDisagreement(early, late history.Op, found history.Value) []string {
+func (e explanation) explainDisagreement(early, late history.Op, found history.Value) *narrative {
 	first, _ := valueAfter(early)
-	return asSentences(
+	return tell(
 		fmt.Sprintf("%s, but %s, %s; neither was stored in between",
 			describeObservation(late, found), describeResult(early, first),
 			textfmt.RelativeTime(late.Start-early.End, "before")),
-		fmt.Sprintf("both had to find the same value, so either %s or %s was out of date; the history does not show which",
-			first, found),
+		"both had to find the same value, so one of them was out of date; the history does not show which",
 	)
 }
 
@@ -203,7 +206,7 @@ func (e explanation) describeWitness(op history.Op, v history.Value, at string) 
 // values.
 func (e explanation) describeOverwrite(
 	staleOp history.Op, oldValue history.Value, newerOp history.Op, ageEvidence []history.Op,
-) []string {
+) *narrative {
 	newer, _ := valueAfter(newerOp)
 	was := ", which had been overwritten: "
 	if oldValue == history.Absent {
@@ -213,17 +216,21 @@ func (e explanation) describeOverwrite(
 	if staleOp.In.F == history.CAS {
 		verb = "find"
 	}
+	wanted := fmt.Sprintf("%s %s or something newer", verb, newer)
+	if newer == history.Absent {
+		wanted = "find the key empty, or " + verb + " something newer"
+	}
 	because := "a"
-	if len(ageEvidence) > 0 {
+	if len(ageEvidence) > 0 && oldValue != history.Absent && e.hasSingleOrigin(oldValue) {
 		because = fmt.Sprintf("%s, which was stored once, had been there before: %s; so a",
 			oldValue, e.describePresence(ageEvidence[0], oldValue))
 	}
-	return asSentences(
+	return tell(
 		fmt.Sprintf("%s%s%s %s the %s began",
 			describeObservation(staleOp, oldValue), was, e.describeWitness(newerOp, newer, ""),
 			textfmt.RelativeTime(staleOp.Start-newerOp.End, "before"), staleOp.In.F.Noun()),
-		fmt.Sprintf("%s linearizable %s had to %s %s or something newer", because, staleOp.In.F.Noun(), verb, newer),
-	)
+		fmt.Sprintf("%s linearizable %s had to %s", because, staleOp.In.F.Noun(), wanted),
+	).about(staleOp, newerOp)
 }
 
 // describePresence returns a clause that cites op as evidence that the register held v. The clause is op's
@@ -242,7 +249,7 @@ func (e explanation) describePresence(op history.Op, v history.Value) string {
 // explainReappearance describes a value that was stored only once, yet came back after it had been replaced. For
 // example, three successive reads return 1, 2 and 1. The history does not show which of them was stale, so the
 // explanation names all three.
-func (e explanation) explainReappearance() []string {
+func (e explanation) explainReappearance() *narrative {
 	if len(e.essential) != 3 || !precedes(e.essential[0], e.essential[1]) || !precedes(e.essential[1], e.essential[2]) {
 		return nil
 	}
@@ -258,9 +265,14 @@ func (e explanation) explainReappearance() []string {
 	if found[0] != found[2] || found[0] == found[1] || !e.hasSingleOrigin(found[0]) {
 		return nil
 	}
-	return asSentences(
+
+	rule := fmt.Sprintf("%s was stored only once, so it cannot come back", found[0])
+	if found[0] == history.Absent {
+		rule = "no operation had deleted the key, so it cannot be empty again"
+	}
+	return tell(
 		fmt.Sprintf("%s was there, then %s, and then %s again, as %s show one after the other",
 			found[0], found[1], found[2], textfmt.Enumerate(who[:])),
-		fmt.Sprintf("%s was stored only once, so it cannot come back after %s has replaced it", found[0], found[1]),
+		rule,
 	)
 }

@@ -61,20 +61,23 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 		want        []string
 	}{
 		{"a value that nobody wrote", readBy("5", "7"),
-			[]string{"Process 5's read returned 7, which no operation ever stored (objects begin empty, unless --initial gives them a value)."}},
+			[]string{"Process 5's read returned 7, which no operation had stored (objects begin empty, unless --initial gives them a value)."}},
 		{"the value of a failed write", `{"process":1,"type":"invoke","f":"write","value":7,"node":"n1"}
 			{"process":1,"type":"fail","f":"write","value":7}` + "\n" + readBy("5", "7"),
 			[]string{"Process 5's read returned 7, so process 1's write of 7 on n1 took effect although it was reported as failed (objects begin empty, unless --initial gives them a value)."}},
 		{"the value of a refused cas", write1 + `{"process":3,"type":"invoke","f":"cas","value":[9,7]}
 			{"process":3,"type":"fail","f":"cas","value":[9,7],"observed":1}` + "\n" + readBy("5", "7"),
-			[]string{"Process 5's read returned 7, which nobody had stored: process 3's compare-and-set from 9 to 7 was refused because it found 1."}},
+			[]string{"Process 5's read returned 7, although process 3's compare-and-set from 9 to 7 was refused because it found 1, and nobody else had stored 7."}},
 		{"the value of a cas that is refused only later", write1 + `{"process":3,"type":"invoke","f":"cas","value":[1,7]}` + "\n" + readBy("5", "7") +
 			`{"process":3,"type":"fail","f":"cas","value":[1,7],"observed":7}`,
-			[]string{"Process 3's compare-and-set was refused because it found 7, a value that only this compare-and-set was to store."}},
+			[]string{"Process 5's read returned 7, although process 3's compare-and-set from 1 to 7 was refused because it found 7, and nobody else had stored 7."}},
+		{"the value of a cas that was applied and then refused", write1 + openSwap + readBy("5", "2") + swapBy("5", "[2,3]") +
+			`{"process":3,"type":"fail","f":"cas","value":[1,2],"observed":3}`,
+			[]string{"Process 5's read returned 2, although process 3's compare-and-set from 1 to 2 was refused because it found 3, and nobody else had stored 2."}},
 		{"the value of a failed write and of a cas that is refused only later", `{"process":1,"type":"invoke","f":"write","value":7}
 			{"process":1,"type":"fail","f":"write","value":7}
 			{"process":3,"type":"invoke","f":"cas","value":[2,7]}` + "\n" + write1 + readBy("5", "7") + `{"process":3,"type":"fail","f":"cas","value":[2,7],"observed":1}`,
-			[]string{"Process 5's read returned 7, which nobody had stored: process 3's compare-and-set from 2 to 7 was refused because it found 1."}},
+			[]string{"Process 5's read returned 7, although each of the 2 requests to store 7 failed or was refused, and the last was process 3's compare-and-set from 2 to 7."}},
 		{"a value that only its own compare-and-set stored", swapBy("5", "[7,7]"),
 			[]string{"Process 5's compare-and-set replaced 7, a value that only this compare-and-set was to store (objects begin empty, unless --initial gives them a value)."}},
 		{"a value that is written only later", `{"time":1000000,"process":5,"type":"invoke","f":"read","value":null}
@@ -89,7 +92,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 				"1 was stored only once, so at most one compare-and-set can have replaced it."}},
 		{"two that found nothing", swapBy("3", "[null,2]") + swapBy("4", "[null,3]"),
 			[]string{"Process 4's compare-and-set from nothing to 3 took effect, but so did process 3's compare-and-set from nothing to 2.",
-				"Nothing ever removed the value, so at most one compare-and-set can have found nothing."}},
+				"No operation had deleted the key, so at most one compare-and-set can have found it empty."}},
 		{"a lost update that a read shows first", write1 + openSwap + swapBy("4", "[1,3]") + readBy("5", "2") + swapped,
 			[]string{"Process 3's compare-and-set replaced 1 by 2, but process 4's compare-and-set from 1 to 3 had replaced the same 1.",
 				"1 was stored only once, so at most one compare-and-set can have replaced it."}},
@@ -133,8 +136,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":3,"type":"invoke","f":"write","value":2}
 			{"process":4,"type":"invoke","f":"write","value":2}` + "\n" +
 			readBy("5", "1") + readBy("5", "2") + readBy("5", "1") + readBy("5", "2") + readBy("5", "1"),
-			[]string{"These results contradict each other: process 5's read = 1; process 5's read = 2; process 5's read = 1; process 5's read = 2; process 5's read = 1.",
-				"After a valid order of 8 operations, process 5's read cannot come next: it returned 1 but the register held 2."}},
+			[]string{"These results contradict each other: process 5's read = 1; process 5's read = 2; process 5's read = 1; process 5's read = 2; process 5's read = 1."}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := judge(t, c.lines)

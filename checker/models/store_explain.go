@@ -17,7 +17,13 @@ func (store Store) Explain(ops, essential []history.Op, culprit history.Op) []st
 }
 
 // ExplainContext is like Explain, but may return nil once ctx has ended.
-func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ history.Op) []string {
+func (store Store) ExplainContext(ctx context.Context, ops, essential []history.Op, culprit history.Op) []string {
+	sentences, _ := store.NarrateContext(ctx, ops, essential, culprit)
+	return sentences
+}
+
+// NarrateContext is like ExplainContext, but also returns the transactions that the sentences name.
+func (Store) NarrateContext(ctx context.Context, ops, essential []history.Op, _ history.Op) ([]string, []history.Op) {
 	s := newStoreKeys(ops)
 	// The isolation checker handles one kind of key at a time, so an anomaly that spans both kinds is not found.
 	for _, kind := range []keyKind{listKey, registerKey} {
@@ -36,7 +42,7 @@ func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ 
 		for range 2 {
 			suspects := slices.Sorted(maps.Keys(those))
 			if f, ok := e.ExplainAmong(ctx, isolation.StrictSerializable, suspects); ok {
-				return describeRefutation(ops, whole, e, f)
+				return describeRefutation(ops, whole, e, f).parts()
 			}
 			for _, i := range suspects {
 				for _, op := range whole.OpsOf(i) {
@@ -47,7 +53,7 @@ func (Store) ExplainContext(ctx context.Context, ops, essential []history.Op, _ 
 			}
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // storerOf returns the transaction that wrote the value that op read. If op read a list, it returns the transaction
@@ -63,10 +69,15 @@ func storerOf(h *txn.History, op txn.Op) int32 {
 	return h.Versions[v].Writer
 }
 
-func describeRefutation(ops []history.Op, h *txn.History, e *isolation.Examination, f isolation.Refutation) []string {
+func describeRefutation(ops []history.Op, h *txn.History, e *isolation.Examination, f isolation.Refutation) *narrative {
 	sentences := e.Sentences(f, func(i int32) string { return ops[positionOf(h, i)].Who() })
 	if f.Flaw != nil && f.Flaw.Anomaly == isolation.Garbage {
 		sentences = append(sentences, "A key begins empty, unless --initial says with what.")
 	}
-	return sentences
+
+	told := &narrative{sentences: sentences}
+	for _, i := range f.Core {
+		told.about(ops[positionOf(h, i)])
+	}
+	return told
 }

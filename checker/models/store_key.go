@@ -1,6 +1,7 @@
 package models
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -149,6 +150,11 @@ func (k storeKey) closure(ops []history.Op) func(part []int, most int) []int {
 // Explain delegates to Store.Explain.
 func (storeKey) Explain(ops, essential []history.Op, culprit history.Op) []string {
 	return Store{}.Explain(ops, essential, culprit)
+}
+
+// NarrateContext delegates to Store.NarrateContext.
+func (storeKey) NarrateContext(ctx context.Context, ops, essential []history.Op, culprit history.Op) ([]string, []history.Op) {
+	return Store{}.NarrateContext(ctx, ops, essential, culprit)
 }
 
 // Infer returns false. Access already describes each operation exactly, so there is nothing to infer.

@@ -10,27 +10,27 @@ import (
 // few operations whose results contradict each other, whatever the other operations did. Watches are handled
 // in watched_explain.go.
 
-// Explain describes two operations whose revisions contradict each other. If there are none, it falls back to
-// KV.Explain.
-func (VersionedRegister) Explain(ops, essential []history.Op, culprit history.Op) []string {
-	if sentences := explainRevisions(essential); sentences != nil {
-		return sentences
+// narrate describes two operations whose revisions contradict each other. If there are none, it falls back to
+// KV.narrate.
+func (VersionedRegister) narrate(ops, essential []history.Op, culprit history.Op) *narrative {
+	if told := explainRevisions(essential); told != nil {
+		return told
 	}
-	return KV{}.Explain(ops, essential, culprit)
+	return KV{}.narrate(ops, essential, culprit)
 }
 
-// Explain describes what a watch got wrong, if one of the operations in essential is a watch. Otherwise it
-// falls back to VersionedRegister.Explain.
-func (WatchedRegister) Explain(ops, essential []history.Op, culprit history.Op) []string {
+// narrate describes what a watch got wrong, if one of the operations in essential is a watch. Otherwise it
+// falls back to VersionedRegister.narrate.
+func (WatchedRegister) narrate(ops, essential []history.Op, culprit history.Op) *narrative {
 	if len(filterByFunc(essential, history.Watch)) > 0 {
 		return explainWatch(ops, essential)
 	}
-	return VersionedRegister{}.Explain(ops, essential, culprit)
+	return VersionedRegister{}.narrate(ops, essential, culprit)
 }
 
 // explainRevisions describes two operations whose revisions contradict each other. The rule is that each change of the
 // key has its own revision, and later changes have greater revisions.
-func explainRevisions(essential []history.Op) []string {
+func explainRevisions(essential []history.Op) *narrative {
 	if len(essential) != 2 || essential[0].Out.Revision == 0 || essential[1].Out.Revision == 0 {
 		return nil
 	}
@@ -41,13 +41,13 @@ func explainRevisions(essential []history.Op) []string {
 	_, madeToo := storedValue(b)
 	switch {
 	case a.Out.Revision == b.Out.Revision && made && madeToo:
-		return asSentences(fmt.Sprintf("two changes got revision %d: %s and %s",
+		return tell(fmt.Sprintf("two changes got revision %d: %s and %s",
 			a.Out.Revision, a.Request(), b.Request()))
 	case a.Out.Revision == b.Out.Revision && x != y:
-		return asSentences(fmt.Sprintf("revision %d was two values: %s, and %s",
+		return tell(fmt.Sprintf("revision %d was two values: %s, and %s",
 			a.Out.Revision, atRevision(a, x), atRevision(b, y)))
 	case x == y && (made != madeToo) && a.Out.Revision != b.Out.Revision:
-		return asSentences(fmt.Sprintf("%s, but %s",
+		return tell(fmt.Sprintf("%s, but %s",
 			atRevision(b, y), atRevision(a, x)), "a read must return the revision of the key's last change")
 	default:
 		return nil

@@ -1,6 +1,7 @@
 package models
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -17,13 +18,13 @@ import (
 // explainWatch puts into words a violation that involves a watch. The watch may be wrong by itself, for example
 // if it returned revision 7 before revision 6. Or it may disagree with another operation, for example by
 // skipping a revision that a write returned.
-func explainWatch(ops, essential []history.Op) []string {
+func explainWatch(ops, essential []history.Op) *narrative {
 	for _, op := range essential {
-		if sentences := explainWatchOrder(op); sentences != nil {
-			return sentences
+		if told := explainWatchOrder(op); told != nil {
+			return told.about(op)
 		}
-		if sentences := explainWatchDuplicate(ops, op); sentences != nil {
-			return sentences
+		if told := explainWatchDuplicate(ops, op); told != nil {
+			return told.about(op)
 		}
 	}
 	for _, a := range essential {
@@ -32,11 +33,11 @@ func explainWatch(ops, essential []history.Op) []string {
 			if a.ID == b.ID || !hasWatch {
 				continue
 			}
-			if sentences := explainWatchGap(a, b); sentences != nil {
-				return sentences
+			if told := explainWatchGap(a, b); told != nil {
+				return told.about(a, b)
 			}
-			if sentences := explainWatchLag(a, b); sentences != nil {
-				return sentences
+			if told := explainWatchLag(a, b); told != nil {
+				return told.about(a, b)
 			}
 		}
 	}
@@ -54,7 +55,7 @@ func watchName(op history.Op) string {
 
 // explainWatchOrder describes a watch that returned revisions out of order, or that returned a revision which is not
 // later than the watch's starting revision.
-func explainWatchOrder(op history.Op) []string {
+func explainWatchOrder(op history.Op) *narrative {
 	if op.In.F != history.Watch || !isAcked(op) {
 		return nil
 	}
@@ -64,11 +65,11 @@ func explainWatchOrder(op history.Op) []string {
 		switch {
 		case v.Revision > last:
 		case last == uint64(after):
-			return asSentences(fmt.Sprintf("%s returned revision %d, which is not later", watchName(op), v.Revision))
+			return tell(fmt.Sprintf("%s returned revision %d, which is not later", watchName(op), v.Revision))
 		case v.Revision == last:
-			return asSentences(fmt.Sprintf("%s returned revision %d twice", watchName(op), v.Revision))
+			return tell(fmt.Sprintf("%s returned revision %d twice", watchName(op), v.Revision))
 		default:
-			return asSentences(fmt.Sprintf("%s returned revision %d after revision %d",
+			return tell(fmt.Sprintf("%s returned revision %d after revision %d",
 				watchName(op), v.Revision, last))
 		}
 		last = v.Revision
@@ -77,7 +78,7 @@ func explainWatchOrder(op history.Op) []string {
 }
 
 // explainWatchDuplicate describes a watch that returned a value more often than the value was written.
-func explainWatchDuplicate(ops []history.Op, watch history.Op) []string {
+func explainWatchDuplicate(ops []history.Op, watch history.Op) *narrative {
 	if watch.In.F != history.Watch || !isAcked(watch) {
 		return nil
 	}
@@ -85,7 +86,6 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) []string {
 	for v := range watch.Out.Value.Versions() {
 		at[v.Value] = append(at[v.Value], fmt.Sprint(v.Revision))
 		written := 0
-		var failed *history.Op
 		for i := range ops {
 			op := &ops[i]
 			if op.In.Value != v.Value || op.Invoke > watch.Complete {
@@ -93,20 +93,15 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) []string {
 			}
 			if _, may := storedValue(*op); may {
 				written++
-			} else if op.Outcome == history.Failed && !op.In.ReadOnly() {
-				failed = op
 			}
 		}
 		switch revisions := at[v.Value]; {
 		case len(revisions) <= written:
-		case written == 0 && failed != nil:
-			return asSentences(fmt.Sprintf("%s returned %s at revision %d, so %s",
-				watchName(watch), v.Value, v.Revision, describeRefusedWrite(*failed)))
 		case written == 0:
-			return asSentences(fmt.Sprintf("%s returned %s at revision %d, but nobody had written %s",
-				watchName(watch), v.Value, v.Revision, v.Value))
+			seen := fmt.Sprintf("%s returned %s at revision %d", watchName(watch), v.Value, v.Revision)
+			return cmp.Or(tellDenied(seen, ops, watch, v.Value), tell(fmt.Sprintf("%s, but nobody had written %s", seen, v.Value)))
 		default:
-			return asSentences(fmt.Sprintf("%s returned %s at revisions %s, but it was written %s",
+			return tell(fmt.Sprintf("%s returned %s at revisions %s, but it was written %s",
 				watchName(watch), v.Value, textfmt.Enumerate(revisions), timesInWords(written)))
 		}
 	}
@@ -115,7 +110,7 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) []string {
 
 // explainWatchGap describes a watch that disagrees with another operation about one revision. The watch either skipped
 // that revision, or returned a different value for it.
-func explainWatchGap(watch, other history.Op) []string {
+func explainWatchGap(watch, other history.Op) *narrative {
 	if watch.In.F != history.Watch || !isAcked(watch) {
 		return nil
 	}
@@ -130,12 +125,12 @@ func explainWatchGap(watch, other history.Op) []string {
 	for v := range watch.Out.Value.Versions() {
 		switch {
 		case v.Revision == other.Out.Revision && v.Value != value:
-			return asSentences(fmt.Sprintf("%s returned %s for revision %d, but %s",
+			return tell(fmt.Sprintf("%s returned %s for revision %d, but %s",
 				watchName(watch), v.Value, v.Revision, atRevision(other, value)))
 		case v.Revision == other.Out.Revision:
 			return nil
 		case v.Revision > other.Out.Revision:
-			return asSentences(fmt.Sprintf("%s returned revision %d and skipped revision %d, but %s",
+			return tell(fmt.Sprintf("%s returned revision %d and skipped revision %d, but %s",
 				watchName(watch), v.Revision, other.Out.Revision, atRevision(other, value)))
 		}
 	}
@@ -144,7 +139,7 @@ func explainWatchGap(watch, other history.Op) []string {
 
 // explainWatchLag describes two operations whose revisions went backwards. The first operation ended before the second
 // began, yet the second shows an older revision.
-func explainWatchLag(before, op history.Op) []string {
+func explainWatchLag(before, op history.Op) *narrative {
 	newer, older := newestRevision(before), newestRevision(op)
 	if op.In.F == history.Watch && isAcked(op) {
 		after, _ := parseInt(op.In.Value, math.MaxInt64)
@@ -163,7 +158,7 @@ func explainWatchLag(before, op history.Op) []string {
 	if op.In.F == history.Watch {
 		verb = "ended with"
 	}
-	return asSentences(fmt.Sprintf("%s %s revision %d, but %s had returned revision %d %s the %s began",
+	return tell(fmt.Sprintf("%s %s revision %d, but %s had returned revision %d %s the %s began",
 		name(op), verb, older, name(before), newer, textfmt.RelativeTime(op.Start-before.End, "before"),
 		op.In.F.Noun()))
 }

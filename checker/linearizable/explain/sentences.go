@@ -26,35 +26,30 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 		op.In.Key = ""
 		results = append(results, fmt.Sprintf("%s's %s%s", op.Who(), op, op.On())) // users' scripts match on "read = 3"
 	}
-	proof, contradiction := strings.Join(claims, "; "), strings.Join(results, "; ")
-	if len(essential) > resultsMax {
-		proof = fmt.Sprintf("%d operations, the last of which is %s", len(essential), claims[len(essential)-1])
-		contradiction = proof
+	isShort := len(essential) <= resultsMax
+
+	// The model's description of the violation, "why", does not name the clients involved. So a second sentence lists
+	// their operations.
+	proof := "this is the proof: " + strings.Join(claims, "; ")
+	if !isShort {
+		proof = fmt.Sprintf("the proof has %d operations, and in the last of them %s", len(essential), claims[len(claims)-1])
 	}
-	// The model's description of the violation, "why", does not name the clients involved. So add a second
-	// sentence that lists their operations.
-	if why != "" {
-		return []string{textfmt.Sentence(why), textfmt.Sentence("This is the proof: " + proof)}
-	}
-	sentences := []string{textfmt.Sentence(fmt.Sprintf("These results%s contradict each other: %s", on, contradiction))}
-	if len(essential) == 1 {
-		sentences[0] = textfmt.Sentence(fmt.Sprintf("No order of the operations%s explains why %s", on, proof))
-	}
-	for _, r := range e.Refused {
-		if r.Op.ID != e.Culprit.ID {
-			continue
-		}
-		subject := fmt.Sprintf("%s's %s", r.Op.Who(), r.Op.In.F.Noun())
-		if len(e.Order) == 0 {
-			sentences = append(sentences, fmt.Sprintf("%s cannot even come first: %s.",
-				textfmt.Capitalize(subject), r.Reason))
-		} else {
-			sentences = append(sentences, fmt.Sprintf(
-				"After a valid order of %s, %s cannot come next: %s.",
-				textfmt.Count(len(e.Order), "operation"), subject, r.Reason))
+
+	// No sentence says what the object held. e.Order and e.Refused know that only for the minimized history.
+	switch {
+	case why != "":
+		return []string{textfmt.Sentence(why), textfmt.Sentence(proof)}
+	case len(essential) == 1:
+		return []string{textfmt.Sentence(fmt.Sprintf("No order of the operations%s explains why %s", on, claims[0]))}
+	case isShort:
+		return []string{textfmt.Sentence(fmt.Sprintf("These results%s contradict each other: %s", on, strings.Join(results, "; ")))}
+	default:
+		return []string{
+			textfmt.Sentence(fmt.Sprintf("%s, but no order of the operations%s explains that together with the other results",
+				claims[len(claims)-1], on)),
+			fmt.Sprintf("The proof has %d operations.", len(essential)),
 		}
 	}
-	return sentences
 }
 
 // AboutFaults returns sentences that relate the violation to the injected faults. They name up to three

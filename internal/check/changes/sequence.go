@@ -22,13 +22,15 @@ type sequence struct {
 	// entries that one of them has made, although nobody knows which. Only deletes repeat in the built-in workloads.
 	pending map[Update][]*history.Op
 	claimed map[Update]int
+	// failed holds the first failed request for each write. It only serves explanations.
+	failed  map[Update]*history.Op
 	watched []span // by their first revision
 }
 
 func newSequence() sequence {
 	return sequence{
 		byRevision: map[uint64][]*entry{}, timelines: map[string][]*entry{},
-		pending: map[Update][]*history.Op{}, claimed: map[Update]int{},
+		pending: map[Update][]*history.Op{}, claimed: map[Update]int{}, failed: map[Update]*history.Op{},
 	}
 }
 
@@ -104,6 +106,9 @@ func (s *scan) addRequest(op *history.Op) {
 		s.timelines[u.Key] = nil
 		if isPending {
 			s.pending[u] = append(s.pending[u], op)
+		}
+		if op.Outcome == history.Failed && u.Value != history.Absent && !op.In.ReadOnly() && s.failed[u] == nil {
+			s.failed[u] = op
 		}
 	}
 }
@@ -198,15 +203,20 @@ func (s *scan) reportUnrequested(e *entry) {
 		}
 	}
 
-	switch rival := s.findRival(e); {
+	kind := watchInvented
+	if e.witness.In.F == history.Range {
+		kind = RangeWrong
+	}
+
+	switch rival, failed := s.findRival(e), s.failed[Update{e.Key, e.Value}]; {
 	case rival != nil:
 		s.report(revisionShared, e.witness, rival.witness, "%s, but %s", e, rival)
 	case twin != nil:
 		s.report(changeRepeated, e.witness, twin.witness, "%s, but %s, and no other request can have made that change", e, twin)
-	case e.witness.In.F == history.Range:
-		s.report(RangeWrong, e.witness, nil, "%s, but no request can have made that change", e)
+	case failed != nil && failed.Invoke < e.witness.Complete:
+		s.report(kind, e.witness, failed, "%s, although %s failed", e, name(failed))
 	default:
-		s.report(watchInvented, e.witness, nil, "%s, but no request can have made that change", e)
+		s.report(kind, e.witness, nil, "%s, but no request can have made that change", e)
 	}
 }
 

@@ -118,6 +118,12 @@ func (p origins) checkRead(o object, op *history.Op, read history.Micro, writes 
 		switch n := earlier[v]; {
 		case len(writers) == 0:
 			objection = ", which nobody had written"
+			if denied := findDenied(o, keyValue{read.Key, v}, op); denied != nil {
+				objection, writers = ", although "+denied.Request()+" was refused", []*history.Op{denied}
+				if denied.Outcome == history.Failed {
+					objection = ", although " + denied.Request() + " failed"
+				}
+			}
 		case len(writers) == n:
 			objection = " more often than it was written"
 		case writers[n].Invoke > op.Complete:
@@ -134,6 +140,19 @@ func (p origins) checkRead(o object, op *history.Op, read history.Micro, writes 
 		return finding{kind: unexplainedAnswer, culprit: op, others: writers, sentence: o.name(op) + " showed " + shown + objection}
 	}
 	return finding{}
+}
+
+// findDenied returns a request to store a value that began before the reader ended, or nil. The value must have no
+// possible writer, so that request failed or was refused.
+func findDenied(o object, kv keyValue, reader *history.Op) *history.Op {
+	for i, op := range o.ops {
+		op.Outcome, op.Out = history.Unknown, history.Output{}
+		stores := func(m history.Micro) bool { return m.F != history.Read && m.Key == kv.key && m.Value == kv.value }
+		if op.Invoke < reader.Complete && slices.ContainsFunc(stepsOf(&op), stores) {
+			return &o.ops[i]
+		}
+	}
+	return nil
 }
 
 // stepsOf returns op as a transaction: a read of each value that it found, and a write of each that it may have stored.

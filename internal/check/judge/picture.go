@@ -8,7 +8,7 @@ import (
 )
 
 // Illustrate chooses the operations that reports show of the violation in v, and stores them in its evidence. If the
-// time runs out, reports show what the evidence holds by itself.
+// time runs out, reports show what the evidence holds by itself. It also quotes the errors of those that failed.
 func (h *History) Illustrate(ctx context.Context, v checker.Verdict) {
 	core := checker.CoreOf(v.Evidence)
 	if core == nil {
@@ -22,4 +22,5 @@ func (h *History) Illustrate(ctx context.Context, v checker.Verdict) {
 	if picture, done := Await(ctx, func() *checker.Picture { return violation.Illustrate(&proof, lookup) }); done {
 		core.Picture = picture
 	}
+	core.Sentences = violation.QuoteFailures(core)
 }

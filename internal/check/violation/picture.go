@@ -3,9 +3,6 @@ package violation
 import (
 	"cmp"
 	"slices"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"senkei/checker"
 	"senkei/history"
@@ -17,12 +14,18 @@ import (
 
 // Shown returns a copy of c that holds the operations that its explanation is about. They need not be those of the
 // proof: the proof of a lost write ends in a final read, long after the loss.
+//
+// In the result, Culprit, Named and Picture.Origins hold every operation that the first sentence names.
 func Shown(c *checker.Core) *checker.Core {
 	shown := *c
 	shown.Picture = cmp.Or(c.Picture, choose(c))
 	shown.Ops, shown.Culprit = shown.Picture.Ops, shown.Picture.Culprit
-	isHidden := func(op history.Op) bool { return !has(shown.Ops, op) }
-	shown.Named = slices.DeleteFunc(slices.Clone(c.Named), isHidden)
+
+	// A picture of something other than the proof holds only what the explanation names.
+	isOtherViolation := c.Loss != nil || shown.Picture.Separate
+	isProof := !isOtherViolation && shown.Culprit.ID == c.Culprit.ID
+	shown.Named = slices.DeleteFunc(slices.Clone(shown.Ops), func(op history.Op) bool { return isProof && !has(c.Named, op) })
+
 	if shown.Picture.Separate {
 		shown.Key = shown.Culprit.In.Key
 	}
@@ -31,11 +34,10 @@ func Shown(c *checker.Core) *checker.Core {
 	}
 
 	// The order and the selection of parts describe the proof.
-	isOtherViolation := c.Loss != nil || shown.Picture.Separate
 	if isOtherViolation {
 		shown.Parts = nil
 	}
-	if isOtherViolation || shown.Culprit.ID != c.Culprit.ID {
+	if !isProof {
 		shown.Order, shown.State, shown.Refused = nil, "", nil
 	}
 	if c.Loss != nil {
@@ -72,7 +74,7 @@ func Listed(c *checker.Core) []history.Op {
 // OfSessions returns the evidence that ops break a model of sessions, such as causal consistency, for the given reason.
 // The operations may be on several keys, and must not be empty. faults lists those of the run.
 func OfSessions(reason string, ops []history.Op, faults []history.Span) *checker.Core {
-	ops = distinct(ops...)
+	ops = Distinct(ops...)
 	last := ops[len(ops)-1]
 	for _, op := range ops {
 		if op.Outcome == history.OK && (last.Outcome != history.OK || op.Complete > last.Complete) {
@@ -89,17 +91,17 @@ func OfSessions(reason string, ops []history.Op, faults []history.Span) *checker
 // choose returns the picture that follows from c alone.
 func choose(c *checker.Core) *checker.Picture {
 	if l := c.Loss; l != nil {
-		return &checker.Picture{Culprit: l.Missed, Ops: distinct(l.Write, l.Seen, l.Missed)}
+		return &checker.Picture{Culprit: l.Missed, Ops: Distinct(l.Write, l.Seen, l.Missed)}
 	}
 	if len(c.Ops) == 0 {
 		return &checker.Picture{Culprit: c.Culprit}
 	}
 	// The copies in c.Ops come first, because they may be cut down to their relevant parts.
-	return &checker.Picture{Culprit: c.Culprit, Ops: distinct(slices.Concat(c.Ops, c.Named, []history.Op{c.Culprit})...)}
+	return &checker.Picture{Culprit: c.Culprit, Ops: Distinct(slices.Concat(c.Ops, c.Named, []history.Op{c.Culprit})...)}
 }
 
-// Illustrate returns a picture of c that can be understood alone. It adds the writes that the first sentence names, and
-// accounts for every value that is read. lookup returns the operations on a key. If it cannot, the result is c.Picture.
+// Illustrate returns a picture of c that can be understood alone. It accounts for every value that is read.
+// lookup returns the operations on a key. If it cannot, the result is c.Picture.
 func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) *checker.Picture {
 	if len(c.Ops) == 0 || len(c.Sentences) == 0 {
 		return c.Picture
@@ -127,11 +129,28 @@ func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) 
 
 	restoreOutcomes(p, recorded, shown.Parts)
 	if len(c.Cast) == 0 { // the picture of transactions has a row only for each of the cast
-		addNamedWrites(p, c.Sentences[0], recorded)
 		addOrigins(p, recorded)
 	}
 	p.Notes = describeValues(p, shown, recorded)
 	return p
+}
+
+// QuoteFailures returns the sentences of c, with the error of each failed request that it names after the first. A request
+// that took effect although it failed may just have an answer that the store's description misreads.
+func QuoteFailures(c *checker.Core) []string {
+	const errorRunesMax = 160
+
+	sentences := slices.Clone(c.Sentences)
+	for _, op := range Shown(c).Named {
+		if op.Outcome != history.Failed || op.In.ReadOnly() || op.Err == "" {
+			continue
+		}
+		answer := textfmt.Quote(textfmt.Truncate(op.Err, errorRunesMax))
+		if quote := textfmt.Capitalize(op.Subject()) + " had failed with " + answer + "."; !slices.Contains(sentences, quote) {
+			sentences = slices.Insert(sentences, min(1, len(sentences)), quote)
+		}
+	}
+	return sentences
 }
 
 // restoreOutcomes gives their final outcomes to the operations that were open when the proof ended, or that a check made
@@ -155,45 +174,8 @@ func restoreOutcomes(p *checker.Picture, recorded []history.Op, parts []string) 
 	}
 }
 
-// addNamedWrites adds the writes that the headline names, but the proof does not need, such as the failed write of a value
-// that was read. A model's explanation is only text, so they are recognized by their descriptions.
-func addNamedWrites(p *checker.Picture, headline string, recorded []history.Op) {
-	described := map[string]bool{}
-	for _, op := range p.Ops {
-		described[op.Request()] = true
-	}
-	add := func(op *history.Op) {
-		if op.In.F.Looks() || op.In.Value == history.Absent || !strings.Contains(headline, op.In.Value.String()) {
-			return
-		}
-		if request := op.Request(); !described[request] && mentions(headline, request) {
-			described[request] = true
-			p.Origins = append(p.Origins, *op)
-		}
-	}
-
-	// Of several equal requests, take the last one before the violation, or else the first one after it.
-	for i := len(recorded) - 1; i >= 0; i-- {
-		if recorded[i].Invoke < p.Culprit.Complete {
-			add(&recorded[i])
-		}
-	}
-	for i := range recorded {
-		if recorded[i].Invoke > p.Culprit.Complete {
-			add(&recorded[i])
-		}
-	}
-}
-
-// mentions reports whether the sentence contains the phrase, which may be capitalized, and does not end within a word.
-func mentions(sentence, phrase string) bool {
-	_, rest, found := strings.Cut(strings.ToLower(sentence), strings.ToLower(phrase))
-	next, _ := utf8.DecodeRuneInString(rest)
-	return found && !unicode.IsLetter(next) && !unicode.IsDigit(next)
-}
-
-// distinct returns the first copy of each operation, in the order of invocation.
-func distinct(ops ...history.Op) []history.Op {
+// Distinct returns the first copy of each operation, in the order of invocation.
+func Distinct(ops ...history.Op) []history.Op {
 	listed := map[int]bool{}
 	var all []history.Op
 	for _, op := range ops {

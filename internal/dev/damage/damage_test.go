@@ -190,6 +190,10 @@ func newRand(t *testing.T) *rand.Rand {
 
 // judge stores r in dir, and returns the verdict of the whole run.
 func judge(t *testing.T, dir harness.Dir, r run) checker.Verdict {
+	return resultOf(t, dir, r).Checks
+}
+
+func resultOf(t *testing.T, dir harness.Dir, r run) harness.Result {
 	test, err := json.Marshal(r.test)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(string(dir), "test.json"), test, 0o600)) // without WriteTest's fsync
@@ -200,7 +204,7 @@ func judge(t *testing.T, dir harness.Dir, r run) checker.Verdict {
 	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
 	result, err := harness.JudgeWith(t.Context(), dir, r.workload, options)
 	require.NoError(t, err, "%v", r)
-	return result.Checks
+	return result
 }
 
 // requireAgreement judges the run, and fails the test if the verdict contradicts the specification.

@@ -46,13 +46,14 @@ type request struct {
 // recorder plays a run, one event at a time.
 type recorder struct {
 	run
-	rng     *rand.Rand
-	builder *history.Builder
-	now     time.Duration
-	clients []workloads.Client
-	open    [clients]*request
-	counter int64 // the latest revision, token or ID
-	durable state // what is left if a crash takes all that it may
+	rng      *rand.Rand
+	builder  *history.Builder
+	now      time.Duration
+	clients  []workloads.Client
+	open     [clients]*request
+	requests []history.Input // of all operations so far
+	counter  int64           // the latest revision, token or ID
+	durable  state           // what is left if a crash takes all that it may
 }
 
 // record plays a run of w, of scale times a dozen operations or so.
@@ -60,6 +61,18 @@ type recorder struct {
 // Each operation takes effect at a random moment between its two events. A few fail, or lose
 // their answers. If the promise lets a crash take data, then a crash comes halfway.
 func record(rng *rand.Rand, w workloads.Workload, promise harness.Test, scale int) run {
+	return recordScript(rng, w, promise, script{scale: scale, keyScale: 1})
+}
+
+// A script says how a run differs from the shortest correct one.
+type script struct {
+	scale    int                                  // multiplies the number of operations
+	keyScale int                                  // multiplies the number of operations on each key
+	halfway  func(*recorder, workloads.Generator) // is called in the middle of the run, unless it is nil
+}
+
+// recordScript is like [record], but follows s.
+func recordScript(rng *rand.Rand, w workloads.Workload, promise harness.Test, s script) run {
 	r := &recorder{rng: rng, builder: history.NewBuilder(), durable: state{}}
 	r.run = run{workload: w, test: promise, states: []state{{}}}
 	r.test.Workload, r.test.Clients, r.test.Recover = w.Name, clients, harness.Duration(recoverTime)
@@ -78,14 +91,18 @@ func record(rng *rand.Rand, w workloads.Workload, promise harness.Test, scale in
 	} else if r.hasWatches() { // it has seven functions
 		half = 8
 	}
-	half *= scale
+	half *= s.scale
 
 	phases := w.Phases(workloads.Options{
-		Clients: clients, Nodes: len(r.test.Nodes), Keys: 1, OpsPerKey: 8 + rng.IntN(8), Reads: 0.45, TxnLength: 3, With: r.test.With,
+		Clients: clients, Nodes: len(r.test.Nodes), Keys: 1, OpsPerKey: (8 + rng.IntN(8)) * s.keyScale,
+		Reads: 0.45, TxnLength: 3, With: r.test.With,
 	})
 	r.playUntil(phases.Main, half)
 	if r.test.Crash == harness.KeepsAcknowledged || r.test.Crash == harness.KeepsNothing {
 		r.crash(phases.Main)
+	}
+	if s.halfway != nil {
+		s.halfway(r, phases.Main)
 	}
 	r.playUntil(phases.Main, 2*half)
 	for slot := range r.open {
@@ -139,6 +156,7 @@ func (r *recorder) invoke(g workloads.Generator, slot int) workloads.Status {
 		r.builder.Invoke(next.Client.Process, next.Client.Node, next.Input, r.now)
 		r.open[slot] = &request{id: len(r.executed), in: next.Input}
 		r.executed = append(r.executed, len(r.states)-1)
+		r.requests = append(r.requests, next.Input)
 	}
 	return next.Status
 }

@@ -131,7 +131,7 @@ var claims = []struct {
 }{
 	{regexp.MustCompile(`^(Lost for good|Missing at the end): .*does not show it`), (*page).isLoss},
 	{regexp.MustCompile(`(\d+) acknowledged writes of (\S+?)[ ;]`), (*page).hasWrites},
-	{regexp.MustCompile(valuePattern + `, which no operation ever stored`), (*page).isNeverWritten},
+	{regexp.MustCompile(valuePattern + `, which no operation had stored`), (*page).isNeverWritten},
 	{regexp.MustCompile(`(n\d+) answered no read since then`), (*page).isUnasked},
 	{regexp.MustCompile(`No fault was in force`), (*page).isCalm},
 	{regexp.MustCompile(`In force (?:between|since that election|earlier, since the write): (.*)\.$`), (*page).hasFaults},

@@ -159,13 +159,23 @@ func (pr Promise) HasCaughtUp(ctx context.Context, p checker.Property, h history
 	return c.findLossesEverywhere(ctx, p, checker.Limits{}).Status == checker.Valid
 }
 
-// readsFirstRank returns a sort key for a verdict on a lost write: 0 if a read revealed the loss, and 1 if a
-// compare-and-set did. Reads come first because they are easier to explain to the user.
+// readsFirstRank returns a sort key for a verdict on durability: 0 if a read revealed a loss, 1 if a compare-and-set did,
+// and 2 for writes that only conflict. Reads come first because they are easier to explain to the user.
 func readsFirstRank(v checker.Verdict) int {
-	if e := checker.CoreOf(v.Evidence); e != nil && e.Culprit.In.F == history.CAS {
+	switch e := checker.CoreOf(v.Evidence); {
+	case isConflict(v):
+		return 2
+	case e != nil && e.Culprit.In.F == history.CAS:
 		return 1
+	default:
+		return 0
 	}
-	return 0
+}
+
+// isConflict reports whether a verdict on one key shows that its writes contradict each other, but not that one is lost.
+func isConflict(v checker.Verdict) bool {
+	e := checker.CoreOf(v.Evidence)
+	return e != nil && e.Loss == nil
 }
 
 // suspects returns keys that may have lost writes, and how many more such keys there are. If the replicas may lag, it
@@ -189,12 +199,20 @@ func (c Checker) suspects(verdict checker.Verdict) (keys []string, left int) {
 
 // summarizeLosses returns one line that lists the keys whose acknowledged writes were not found. It calls the
 // writes "lost" if they are all gone for good, and "missing" if a node may still have some, or got them late.
-// "left" is the number of suspect keys that went unchecked.
+// "left" is the number of suspect keys that went unchecked. It lists the keys whose writes only conflict if there are
+// no others.
 func summarizeLosses(v checker.Verdict, left int) string {
-	keys, are := checker.BrokenKeys(v), "lost for good"
+	predicate := "are lost for good"
 	if slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return part.Kind == checker.MissingAtEnd }) {
-		are = "missing from the final reads"
+		predicate = "are missing from the final reads"
 	}
+	if isConflict(v) {
+		predicate = "contradict each other"
+	} else {
+		v.Parts = slices.DeleteFunc(slices.Clone(v.Parts), isConflict)
+	}
+
+	keys := checker.BrokenKeys(v)
 	count := fmt.Sprintf("%d keys", len(keys))
 	switch {
 	case left > 0:
@@ -202,5 +220,5 @@ func summarizeLosses(v checker.Verdict, left int) string {
 	case len(keys) == 1:
 		count = "one key"
 	}
-	return fmt.Sprintf("acknowledged writes of %s are %s: %s", count, are, checker.ListKeys(keys))
+	return fmt.Sprintf("acknowledged writes of %s %s: %s", count, predicate, checker.ListKeys(keys))
 }

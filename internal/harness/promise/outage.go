@@ -106,14 +106,16 @@ func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 		}
 		endsInside := op.Complete == history.Never || op.End < ends
 		// An outage can erase data, so we can rely only on operations that lie wholly between the two outages,
-		// from began to ends. Of the other operations, we drop the reads and the failures. We keep the
-		// writes but mark their outcome as unknown, so that the checker accepts both finding them and missing
-		// them.
+		// from began to ends. Of the other operations, we drop the reads. We keep the writes but mark their
+		// outcome as unknown, so that the checker accepts both finding them and missing them. A failed write stays
+		// as it is, because an explanation must name it if its value is read.
 		if op.Start <= began || !endsInside {
-			if op.Looked() || op.Outcome == history.Failed {
+			if op.Looked() {
 				continue
 			}
-			op = withUnknownOutcome(op)
+			if op.Outcome != history.Failed {
+				op = withUnknownOutcome(op)
+			}
 		}
 		left = append(left, op)
 	}

@@ -76,11 +76,11 @@ func (p *RunProgress) Show(s harness.Snapshot) {
 
 // printViolation prints a violation on a line of its own, which the progress line does not overwrite.
 func (p *RunProgress) printViolation(v harness.Violation) {
-	where := "among the transactions"
+	where := ""
 	if v.Key != "" {
-		where = "on key " + history.ShowKey(v.Key)
+		where = " on key " + history.ShowKey(v.Key)
 	}
-	p.PrintPermanent(fmt.Sprintf("  violation %s at %.1f s", where, v.At.Seconds()))
+	p.PrintPermanent(fmt.Sprintf("  violation%s at %.1f s", where, v.At.Seconds()))
 }
 
 // text formats the progress line. On a narrow terminal it drops the least important fields, to keep

@@ -1,0 +1,222 @@
+package damage
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/checker/consistency"
+	"senkei/harness"
+	"senkei/history"
+	checks "senkei/internal/check/judge"
+	"senkei/internal/check/violation"
+	"senkei/workloads"
+)
+
+var invalidFlag = flag.Int("invalid", 500, "invalid histories whose explanations are checked, among all workloads")
+
+// drawnMax is the number of operations that a reader can take in at a glance.
+const drawnMax = 12
+
+func TestExplanationsAreTrueOfTheWholeHistory(t *testing.T) {
+	all := workloads.All()
+	histories := *invalidFlag
+	if testing.Short() {
+		histories /= 5
+	}
+
+	for _, w := range all {
+		t.Run(w.Name, func(t *testing.T) {
+			t.Parallel()
+			rng, dir := newRand(t), harness.Dir(t.TempDir())
+			promises := promisesFor(t, w)
+			names := slices.Sorted(maps.Keys(promises))
+
+			// Each kind of mistake is reported once, with its shortest history.
+			counts, examples := map[string]int{}, map[string]string{}
+			for left := (histories + len(all) - 1) / len(all); left > 0; {
+				name := pick(rng, names)
+				r := recordFaulty(rng, w, promises[name])
+				result := resultOf(t, dir, r)
+				if result.Checks.Status != checker.Invalid {
+					continue
+				}
+				left--
+
+				r.Ops = readOperations(t, dir, r)
+				for kind, text := range findMistakes(t, r, result) {
+					counts[kind]++
+					example := fmt.Sprintf("%s\nThe promise is %s.\n%v", text, name, r)
+					if examples[kind] == "" || len(example) < len(examples[kind]) {
+						examples[kind] = example
+					}
+				}
+			}
+			for _, kind := range slices.Sorted(maps.Keys(counts)) {
+				t.Errorf("%d histories: %s\n%s", counts[kind], kind, examples[kind])
+			}
+		})
+	}
+}
+
+// readOperations returns the operations of the run in dir as a report lists them: with the names of their clients, and
+// with the offsets of a log counted from 0.
+func readOperations(t *testing.T, dir harness.Dir, r run) []history.Op {
+	h, err := history.ReadFile(dir.History())
+	require.NoError(t, err)
+
+	name := history.NameClients(clients, len(r.test.Nodes))
+	for i := range h.Ops {
+		name(&h.Ops[i])
+	}
+	return h.Ops
+}
+
+// findMistakes returns a sentence for each kind of mistake in the explanations of a result. It reads those of all
+// checks, because any of them may be the first in another run.
+func findMistakes(t *testing.T, r run, result harness.Result) map[string]string {
+	mistakes := map[string]string{}
+	recorded := checks.Hold(r.History)
+	isRead := map[*checker.Core]bool{}
+
+	var visit func(v checker.Verdict)
+	visit = func(v checker.Verdict) {
+		if v.Status != checker.Invalid {
+			return
+		}
+		if core := checker.CoreOf(v.Evidence); core != nil && !isRead[core] {
+			isRead[core] = true
+			recorded.Illustrate(t.Context(), v)
+			maps.Copy(mistakes, r.checkExplanation(violation.Shown(core)))
+		}
+		if !r.bearsOutSummary(v) {
+			mistakes["the summary claims a loss"] = v.Summary + ". " + v.Reason
+		}
+		for _, part := range v.Parts {
+			visit(part)
+		}
+	}
+	visit(result.Checks)
+
+	if result.Consistency != nil {
+		for _, v := range result.Consistency.Verdicts {
+			if v.Status == checker.Invalid && v.Model != consistency.Linearizable && len(v.Ops) > 0 {
+				maps.Copy(mistakes, r.checkExplanation(violation.Shown(violation.OfSessions(v.Reason, v.Ops, r.Faults))))
+			}
+		}
+	}
+	return mistakes
+}
+
+// bearsOutSummary reports whether each key that a summary says has lost writes has an explanation that names one.
+// The explanations themselves are checked against the history.
+func (r run) bearsOutSummary(v checker.Verdict) bool {
+	_, keys, isLoss := strings.Cut(v.Summary, " are lost for good")
+	if !isLoss {
+		return true
+	}
+
+	for key := range strings.SplitSeq(strings.TrimPrefix(keys, ": "), ", ") {
+		namesLoss := func(part checker.Verdict) bool {
+			return part.Key == key && strings.HasPrefix(part.Reason, "Lost for good: ")
+		}
+		isKey := len(strings.Fields(key)) == 1 // a long list ends with a count
+		if isKey && v.Property == "durability" && !slices.ContainsFunc(v.Parts, namesLoss) {
+			return false
+		}
+	}
+	return strings.HasPrefix(v.Reason, "Lost for good: ")
+}
+
+// checkExplanation returns a sentence for each kind of mistake in an explanation.
+func (r run) checkExplanation(shown *checker.Core) map[string]string {
+	mistakes := map[string]string{}
+	e := newAccount(r, shown)
+	headline := shown.Sentences[0]
+	if len(e.drawn) > drawnMax && len(shown.Cast) == 0 {
+		mistakes["too many operations are named"] = headline
+	}
+	for _, op := range slices.Concat(shown.Named, shown.Picture.Origins) {
+		if recorded := r.Ops[op.ID]; op.Outcome != recorded.Outcome || op.Invoke != recorded.Invoke || op.Complete != recorded.Complete {
+			mistakes["an operation is not drawn as it was recorded"] = headline
+		}
+	}
+
+	readings, mistake := e.read(headline, claim{account: e, onlyDrawn: true})
+	if len(readings) == 0 {
+		if readings, mistake = e.read(headline, claim{account: e}); len(readings) == 0 {
+			mistakes[mistake] = headline
+			return mistakes
+		}
+		mistakes["the headline names an operation that is not drawn"] = headline
+	}
+
+	// A later sentence may refer to the operations of the headline, which may fit several.
+	for _, sentence := range slices.Concat(shown.Sentences[1:], shown.Picture.Notes) {
+		isTrue := slices.ContainsFunc(readings, func(first claim) bool {
+			var found []claim
+			found, mistake = e.read(sentence, claim{account: e, headline: first.ops, key: first.key, topic: first.topic})
+			return len(found) > 0
+		})
+		if !isTrue {
+			mistakes[mistake] = headline + " […] " + sentence
+		}
+	}
+	return mistakes
+}
+
+func TestFalseSentencesAreRejected(t *testing.T) {
+	r := run{workload: workloads.Workload{Object: history.OnRegister}}
+	b := history.NewBuilder()
+	for i, op := range []history.Op{
+		{In: history.Input{F: history.Write, Value: "1"}, Outcome: history.OK},
+		{In: history.Input{F: history.Write, Value: "2"}, Outcome: history.OK},
+		{In: history.Input{F: history.Read}, Out: history.Output{Value: "1"}, Outcome: history.OK},
+		{In: history.Input{F: history.Write, Value: "3"}, Outcome: history.Failed, Err: refusal},
+	} {
+		op.In.Key = "k1"
+		start := 2 * eventGap * time.Duration(i+1)
+		b.Invoke(history.Process(i), "n1", op.In, start)
+		b.Complete(history.Process(i), op.Out, op.Outcome, op.Err, start+eventGap)
+	}
+	r.History = b.History(0)
+
+	const stale = "Process 2's read of k1 on n1 returned 1, which had been overwritten: " +
+		"process 1's write of 2 on n1 was acknowledged 5 ms before the read began."
+	check := func(named []history.Op, sentences ...string) map[string]string {
+		return r.checkExplanation(violation.Shown(&checker.Core{
+			Key: "k1", Sentences: sentences, Culprit: r.Ops[2], Ops: r.Ops[:3], Named: named,
+		}))
+	}
+	require.Empty(t, check(r.Ops[1:3], stale, "A linearizable read had to return 2 or something newer."))
+	require.Contains(t, check(r.Ops[2:3], stale), "the headline names an operation that is not drawn")
+
+	for truth, lie := range map[string]string{
+		"Process 2":        "Process 1",
+		"k1":               "k2",
+		"of 2 on n1":       "of 2 on n2",
+		"returned 1":       "returned 2",
+		"5 ms":             "15 ms",
+		"1's write of 2":   "3's write of 3",
+		"was acknowledged": "was applauded",
+	} {
+		require.NotEmpty(t, check(r.Ops, strings.Replace(stale, truth, lie, 1)), lie)
+	}
+	for _, lie := range []string{
+		"Process 2's read of k1 on n1 returned 1, which no operation had stored.",
+		"Process 2's read cannot even come first: it found 1 but the register held nothing.",
+		"These results on k1 contradict each other: process 0's write of 1 on n1; process 2's read = 1 on n1.",
+		"Lost for good: process 0's write of 1 to k1 on n1 was acknowledged, and process 2's read on n1, 15 ms later, " +
+			"does not show it: it found 1.",
+		"The fault 'kill n1' began 5 ms before the read.",
+	} {
+		require.NotEmpty(t, check(r.Ops, stale, lie), lie)
+	}
+}
