@@ -102,7 +102,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		// Unknown if the run shows too little to decide an expectation of the schedule, as when its fault was not
 		// injected. Also unknown if the expectation failed, but a fault that was unconfirmed, late or skipped may be the
 		// cause.
-		{generalCheck, withoutWatches(expectations(kinds))},
+		{generalCheck, ifStopped(dropAdvice, withoutWatches(expectations(kinds)))},
 
 		// Unknown if a healthy majority accepted no write for longer than the time to recover, the faults left a
 		// majority for less than a tenth of a long run, or no operation ran while a kind of fault hit some role.
@@ -135,10 +135,10 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{generalCheck, noForbiddenLines(kinds)},
 
 		// Unknown if no node wrote its file of assertions, or an assertion cannot be read.
-		{generalCheck, assertionsHeld},
+		{generalCheck, ifStopped(dropWarning, assertionsHeld)},
 
 		// Unknown if the replicas were not seen to agree in the end, or a fault may explain why they differ or lag.
-		{generalCheck, replicasAgree(kinds)},
+		{generalCheck, ifStopped(dropWarning, replicasAgree(kinds))},
 
 		{quorumCheck, oneLeaderPerTerm(kinds)},
 	}

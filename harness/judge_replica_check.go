@@ -53,15 +53,13 @@ func replicasAgree(kinds nemesis.Table) RunProperty {
 	}
 }
 
-const replicasProperty = "replicas"
-
 type replicaProperty struct {
 	test       Test
 	applied    nemesis.Schedule
 	comparison *replicas.Comparison
 }
 
-func (replicaProperty) Name() string { return replicasProperty }
+func (replicaProperty) Name() string { return "replicas" }
 
 func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
 	v := p.comparison.Verdict(faults, p.doubt(faults))

@@ -2,47 +2,55 @@ package harness
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/history"
 )
 
-// This file keeps a run that was stopped from warning of the things that it did not get to. Only the words change. Such a
-// run is never valid, because [harnessHealth] reports the stop.
+// This file keeps a run that was stopped from warning of the things that it did not get to. Only the words change, and no
+// status does. Such a run is never valid, because [harnessHealth] reports the stop.
 
-// earlyStopText is the note of a run that [Test.FailFast] has ended. Earlier releases stored it without its kind.
-const earlyStopText = "the run was stopped at the first violation, so what is recorded is only its beginning"
-
-// wasStopped reports whether the run was interrupted, killed, or ended at its first violation.
-func (t Test) wasStopped() bool {
-	return t.Interrupted || t.Ended.IsZero() || slices.Contains(t.Problems, earlyStopText)
+// ifStopped makes a check reword its verdict on a run that was stopped.
+func ifStopped(reword func(checker.Verdict) checker.Verdict, build RunProperty) RunProperty {
+	return func(r Recorded) (checker.Property, error) {
+		p, err := build(r)
+		if scanned, ok := p.(checker.Scanned); ok && r.Test.wasStopped() {
+			p = checker.Scanned{Scanner: rewordedScanner{scanned.Scanner, reword}}
+		}
+		return p, err
+	}
 }
 
-// allowForStop returns the verdict of one check on a stopped run, without the warnings and advice that suit only a whole
-// run. Every status stays as it is.
-func allowForStop(v checker.Verdict) checker.Verdict {
-	switch v.Property {
-	case replicasProperty, assertionsProperty:
-		if warns := v.Status == checker.Valid && v.Kind != checker.Measurement; warns {
-			v.Kind, v.Summary = checker.Measurement, "no violation was seen"
-			v.Reason = fmt.Sprintf("The run was stopped before the check %q was complete.", v.Property)
-		}
+type rewordedScanner struct {
+	checker.Scanner
+	reword func(checker.Verdict) checker.Verdict
+}
 
-	case expect.Name:
-		v.Parts = slices.Clone(v.Parts)
-		for i, part := range v.Parts {
-			v.Parts[i] = withStopAsReason(part)
-		}
-		v = withStopAsReason(v)
+func (s rewordedScanner) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+	return s.reword(s.Scanner.Scan(keys, faults))
+}
+
+// dropWarning turns the warning of a check that passed into a detail. It suits a check that needs the end of the run.
+func dropWarning(v checker.Verdict) checker.Verdict {
+	if v.Status == checker.Valid && v.Kind != checker.Measurement {
+		v.Kind, v.Summary = checker.Measurement, "no violation was seen"
+		v.Reason = fmt.Sprintf("The run was stopped before the check %q was complete.", v.Property)
 	}
 	return v
 }
 
-// withStopAsReason replaces the reason of an unknown verdict, which may advise changing a step that was merely cut short.
-func withStopAsReason(v checker.Verdict) checker.Verdict {
+// dropAdvice replaces the reasons of an unknown verdict and its unknown parts, which may advise changing a step that was
+// merely cut short.
+func dropAdvice(v checker.Verdict) checker.Verdict {
 	if v.Status == checker.Unknown {
 		v.Reason, v.Remedy = "the run was stopped before this was decided", ""
+	}
+
+	v.Parts = slices.Clone(v.Parts)
+	for i, part := range v.Parts {
+		v.Parts[i] = dropAdvice(part)
 	}
 	return v
 }

@@ -234,9 +234,6 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 			p = withoutAnswerChecks(p)
 		}
 		v := h.Check(ctx, p, lim)
-		if j.test.wasStopped() {
-			v = allowForStop(v)
-		}
 		all = append(all, v)
 		if !slices.Contains(listsViolations, p.Name()) {
 			j.result.Expectations = append(j.result.Expectations, v.Parts...)

@@ -33,6 +33,16 @@ func (t Test) brokenRule() signature.BrokenRule {
 // lineOf returns the start of the log line with which a node exited.
 func lineOf(exit cluster.ExitError) string { return cmp.Or(exit.Line, logline.Quoted(exit.Text)) }
 
+// earlyStopText is the note of a run that [Test.FailFast] has ended. Earlier releases stored it without its kind.
+const earlyStopText = "the run was stopped at the first violation, so what is recorded is only its beginning"
+
+// wasStopped reports whether the run was interrupted, killed, or ended at its first violation.
+func (t Test) wasStopped() bool {
+	isEarlyStop := func(n note) bool { return n.Kind == earlyStopNote }
+	return t.Interrupted || t.Ended.IsZero() || slices.ContainsFunc(t.NoteKinds, isEarlyStop) ||
+		slices.Contains(t.Problems, earlyStopText)
+}
+
 // storedRemarks are the remarks of the releases that did not yet mark them.
 var storedRemarks = []string{
 	earlyStopText,
