@@ -55,8 +55,7 @@ func TestWriteThatTheProbeFindsIsNotLost(t *testing.T) {
 	}
 
 	late, lost := judge("1"), judge(history.Absent)
-	require.Contains(t, late.Checks.Summary, "missing from the final reads")
-	require.Contains(t, late.Checks.Because(), "After the final reads, a read on n1 at 9.001 s did find it.")
+	require.Equal(t, "the history is not linearizable", late.Checks.Summary)
+	require.Contains(t, late.Signature.String(), "stale read")
 	require.Contains(t, lost.Checks.Summary, "lost for good")
-	require.Equal(t, lost.Signature, late.Signature)
 }

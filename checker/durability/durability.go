@@ -65,7 +65,8 @@ type Replicas struct {
 	// contradict each other are then no loss.
 	Unordered bool
 	// Later holds the operations on the key that followed the history, in order. They are not checked, but a write
-	// that one of them finds is not lost. It is [checker.MissingAtEnd] if Lag is set. Otherwise the final read was merely stale.
+	// that one of them finds is not lost. It is [checker.MissingAtEnd] if Lag is set. Otherwise the final
+	// read was merely stale.
 	Later []history.Op
 }
 

@@ -100,7 +100,7 @@ func (l *lossFinder) findInOrder() *checker.Core {
 	}
 	l.setOptionalWrites(nil)
 	if !l.isLegal(history.Op{ID: -1, Complete: l.finalRead.Complete}) {
-		if l.deliversAll() || !l.lossExplains(core.Culprit) {
+		if l.deliversAll() || l.swapsDeniedValue(core) || !l.lossExplains(core.Culprit) {
 			return nil
 		}
 		core.Sentences = l.describeConflict(core)
@@ -119,6 +119,21 @@ func (l *lossFinder) findInOrder() *checker.Core {
 		return l.findInOrder()
 	}
 	return l.explain(core)
+}
+
+// swapsDeniedValue reports whether a compare-and-set in core replaced the value of a request that failed or was refused.
+// checkWithRead has let that request take effect, so the sentences of core are not about the recorded history.
+func (l *lossFinder) swapsDeniedValue(core *checker.Core) bool {
+	swapped := map[history.Value]bool{}
+	for _, op := range slices.Concat(core.Ops, core.Named) {
+		if op.Out.Swapped && op.In.Expect != history.Absent {
+			swapped[op.In.Expect] = true
+		}
+	}
+	return slices.ContainsFunc(l.history.Ops, func(op history.Op) bool {
+		isDenied := op.Outcome == history.Failed || op.In.F == history.CAS && op.Looked()
+		return isDenied && swapped[op.In.Value]
+	})
 }
 
 // lossExplains reports whether a write that conflicts with the others would be legal if they could be lost. A
@@ -144,6 +159,7 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 		lost = l.confirmLost()
 		isPartial = len(l.lost) == lostMax
 	}
+	lost = slices.DeleteFunc(slices.Clone(lost), l.isOnLaterPage)
 	if len(lost) == 0 {
 		return nil
 	}

@@ -99,7 +99,8 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) *narrative {
 		case len(revisions) <= written:
 		case written == 0:
 			seen := fmt.Sprintf("%s returned %s at revision %d", watchName(watch), v.Value, v.Revision)
-			return cmp.Or(tellDenied(seen, ops, watch, v.Value), tell(fmt.Sprintf("%s, but nobody had written %s", seen, v.Value)))
+			unwritten := tell(fmt.Sprintf("%s, but nobody had written %s", seen, v.Value))
+			return cmp.Or(tellDenied(seen, ops, watch, v.Value), unwritten)
 		default:
 			return tell(fmt.Sprintf("%s returned %s at revisions %s, but it was written %s",
 				watchName(watch), v.Value, textfmt.Enumerate(revisions), timesInWords(written)))

@@ -42,7 +42,8 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 	case len(essential) == 1:
 		return []string{textfmt.Sentence(fmt.Sprintf("No order of the operations%s explains why %s", on, claims[0]))}
 	case isShort:
-		return []string{textfmt.Sentence(fmt.Sprintf("These results%s contradict each other: %s", on, strings.Join(results, "; ")))}
+		list := strings.Join(results, "; ")
+		return []string{textfmt.Sentence(fmt.Sprintf("These results%s contradict each other: %s", on, list))}
 	default:
 		return []string{
 			textfmt.Sentence(fmt.Sprintf("%s, but no order of the operations%s explains that together with the other results",

@@ -138,7 +138,8 @@ func (s *scan) checkView(v view) {
 	}
 	if outdated != nil {
 		s.reportAmong(notCurrent, op, []*history.Op{outdated.contrary.witness, floor.witness},
-			"%s %s. Before it began, %s had shown revision %d", name(op), outdated, name(floor.witness), floor.revision)
+			"%s %s. Before it began, %s had shown that the store had reached revision %d",
+			name(op), outdated, name(floor.witness), floor.revision)
 		return
 	}
 

@@ -163,7 +163,7 @@ func (s *scan) reportSkipped(op *history.Op, at position, next uint64, missing *
 		s.report(watchWrongKey, op, missing.witness, "%s delivered revision %d under the key %q, but %s",
 			name(op), at.revision, at.events[misnamed].Key, missing)
 	default:
-		s.report(watchSkipped, op, missing.witness, "%s delivered revision %d without %s, but %s",
-			name(op), at.revision, history.ShowKey(missing.Key), missing)
+		s.report(watchSkipped, op, missing.witness, "%s went on from revision %d to %d before it had delivered %s, but %s",
+			name(op), at.revision, next, history.ShowKey(missing.Key), missing)
 	}
 }

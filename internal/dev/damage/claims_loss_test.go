@@ -62,14 +62,18 @@ var lossClauses = []clause{
 	// Dirty reads.
 	{"dirty read", nil},
 	{", which then vanished", func(c claim) bool {
-		return !slices.ContainsFunc(c.onKey(), func(op history.Op) bool { return inRealTime(c.last(), op) && sees(op, c.topic) })
+		return !slices.ContainsFunc(c.onKey(), func(op history.Op) bool {
+			return inRealTime(c.last(), op) && sees(op, c.topic)
+		})
 	}},
 	{" was never acknowledged", func(c claim) bool { return !succeeded(c.last()) && c.last().In.Value == c.topic }},
 	{"a later read {some}found an older value", func(c claim) bool {
 		return inRealTime(c.subject(), c.last()) && succeeded(c.last()) && isLookup(c.last()) && !sees(c.last(), c.topic)
 	}},
 	{", {d} later, found {result}", func(c claim) bool { return isGap(c.d[0], c.headline[0], c.last()) }},
-	{", which had been there before anyone asked to store {v}", func(c claim) bool { return c.isStoredBefore(c.topic, c.v[0]) }},
+	{", which had been there before anyone asked to store {v}", func(c claim) bool {
+		return c.isStoredBefore(c.topic, c.v[0])
+	}},
 	{"compare-and-sets had led there from {v}, and none of them found {v}", func(c claim) bool {
 		for v := c.topic; v != c.v[0]; v = c.storers(v)[0].In.Expect {
 			if v == c.v[1] || len(c.storers(v)) != 1 || c.storers(v)[0].In.F != history.CAS {
@@ -78,12 +82,18 @@ var lossClauses = []clause{
 		}
 		return true
 	}},
-	{"so either {v} vanished, which makes that a dirty read, or the later read was stale", func(c claim) bool { return c.v[0] == c.topic }},
+	{"so either {v} vanished, which makes that a dirty read, or the later read was stale", func(c claim) bool {
+		return c.v[0] == c.topic
+	}},
 	{"there were {n} such reads in all", func(c claim) bool { return count(c.Ops, isLookup) >= c.n[0] }},
 
 	// Faults.
-	{"no fault was in force <at that time|between>", func(c claim) bool { return len(c.faultsDuring(c.culprit(), c.culprit())) == 0 }},
-	{"it was missed before the next fault began", func(c claim) bool { return len(c.faultsDuring(c.headline[0], c.culprit())) == 0 }},
+	{"no fault was in force <at that time|between>", func(c claim) bool {
+		return len(c.faultsDuring(c.culprit(), c.culprit())) == 0
+	}},
+	{"it was missed before the next fault began", func(c claim) bool {
+		return len(c.faultsDuring(c.headline[0], c.culprit())) == 0
+	}},
 	{"a stale read can show a write that is lost already", nil},
 	{"in force <between|between these operations|earlier, since the write|at that time, on other nodes>: {text}", func(c claim) bool {
 		first := slices.MinFunc(append(slices.Clone(c.shown.Ops), c.headline...), func(a, b history.Op) int { return a.Invoke - b.Invoke })
@@ -93,9 +103,15 @@ var lossClauses = []clause{
 			})
 		})
 	}},
-	{"the fault '{fault}' began {d} before the {noun}", func(c claim) bool { return c.isTimed(c.culprit().Start - c.fault.Start) }},
-	{"the fault '{fault}' began {d} after the {noun} did", func(c claim) bool { return c.isTimed(c.fault.Start - c.culprit().Start) }},
-	{"the healing of the fault '{fault}' began {d} before the {noun}", func(c claim) bool { return c.isTimed(c.culprit().Start - c.fault.End) }},
+	{"the fault '{fault}' began {d} before the {noun}", func(c claim) bool {
+		return c.isTimed(c.culprit().Start - c.fault.Start)
+	}},
+	{"the fault '{fault}' began {d} after the {noun} did", func(c claim) bool {
+		return c.isTimed(c.fault.Start - c.culprit().Start)
+	}},
+	{"the healing of the fault '{fault}' began {d} before the {noun}", func(c claim) bool {
+		return c.isTimed(c.culprit().Start - c.fault.End)
+	}},
 }
 
 func stamp(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }

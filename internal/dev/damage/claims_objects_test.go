@@ -61,6 +61,7 @@ var commonClauses = []clause{
 	{"these results on {k} contradict each other: {answers}", func(c claim) bool { return c.contradict(c.ops...) }},
 	{"no order of the operations on {k} explains why {claim}", contradicts},
 	{"{claim}, but no order of the operations on {k} explains that together with the other results", isProved},
+	{"{claim}, but no choice of the updates that survived the outage explains that together with the other results", isProved},
 	{"this is the proof: {claims}", isProved},
 	{"the proof has {n} operations<, and in the last of them {claim}|>", func(c claim) bool {
 		return c.n[0] <= int64(len(c.onKey())) && isProved(c)
@@ -78,13 +79,8 @@ var registerClauses = []clause{
 		return isRefusedWith(c.last(), c.last().In.Expect)
 	}},
 
-	{", which no operation had stored", func(c claim) bool { return every(begunBy(c.subject(), c.requests(c.topic)), isLookup) }},
-	{"the last request to store was {op}", func(c claim) bool {
-		asks := func(op history.Op) bool {
-			return op.In.Value != history.Absent && op.In.F != history.Watch && op != c.subject()
-		}
-		earlier := begunBy(c.subject(), filter(c.onKey(), asks))
-		return len(earlier) > 0 && earlier[len(earlier)-1] == c.last()
+	{", which no operation had stored", func(c claim) bool {
+		return every(begunBy(c.subject(), c.requests(c.topic)), isLookup)
 	}},
 	{" (objects begin empty, unless --initial gives them a value)", nil},
 	{"nobody else had stored {v}", func(c claim) bool { return len(begunBy(c.subject(), c.storers(c.v[0]))) == 0 }},
@@ -135,12 +131,16 @@ var registerClauses = []clause{
 	{"{v} was stored only once, so it cannot come back", func(c claim) bool {
 		return c.v[0] != history.Absent && c.isStoredOnce(c.v[0])
 	}},
-	{"no operation had deleted the key, so it cannot be empty again", func(c claim) bool { return len(begunBy(c.culprit(), c.storers(history.Absent))) == 0 }},
+	{"no operation had deleted the key, so it cannot be empty again", func(c claim) bool {
+		return len(begunBy(c.culprit(), c.storers(history.Absent))) == 0
+	}},
 
 	// Lost updates.
 	{" had replaced the same {v}", func(c claim) bool { return c.hasSwapped(c.last(), c.v[0]) }},
 	{"{op} replaced {v} by {v}", func(c claim) bool { return c.hasSwapped(c.last(), c.v[0]) && c.last().In.Value == c.v[1] }},
-	{" took effect, but so did {op}", func(c claim) bool { return c.hasSwapped(c.subject(), c.topic) && c.hasSwapped(c.last(), c.topic) }},
+	{" took effect, but so did {op}", func(c claim) bool {
+		return c.hasSwapped(c.subject(), c.topic) && c.hasSwapped(c.last(), c.topic)
+	}},
 	{"{v} was stored only once, so at most one compare-and-set can have replaced it", func(c claim) bool {
 		return c.v[0] != history.Absent && c.isStoredOnce(c.v[0])
 	}},
@@ -187,12 +187,14 @@ func (c claim) isOverwritten(v history.Value, witness history.Op) bool {
 	stale := c.subject()
 	isOlder := 0 < stale.Out.Revision && stale.Out.Revision < witness.Out.Revision
 	wasStored := v == history.Absent || len(begunBy(witness, c.storers(v))) > 0
-	return inRealTime(witness, stale) && holdsAfter(witness) != v && wasStored && (isOlder || isProved(c))
+	return inRealTime(witness, stale) && wasStored && (isOlder || holdsAfter(witness) != v && isProved(c))
 }
 
 var collectionClauses = []clause{
 	{" <lacks|without> {topic}", func(c claim) bool { return succeeded(c.last()) && !sees(c.last(), c.topic) }},
-	{", which {who} had <added|appended|enqueued>{on}", func(c claim) bool { return slices.Contains(c.storers(c.topic), c.last()) && succeeded(c.last()) }},
+	{", which {who} had <added|appended|enqueued>{on}", func(c claim) bool {
+		return slices.Contains(c.storers(c.topic), c.last()) && succeeded(c.last())
+	}},
 	{", which {op} had returned", func(c claim) bool { return sees(c.last(), c.topic) }},
 	{"{who} had enqueued {topic}{on}", func(c claim) bool { return stores(c.last(), c.topic) }},
 	{"nobody can have taken it", contradicts},
@@ -226,12 +228,16 @@ var collectionClauses = []clause{
 		return isBefore && areSame && stores(c.back(2), c.v[2]) && stores(c.last(), c.v[3]) && isGap(c.d[0], c.back(2), c.last())
 	}},
 	{"name {v} was given twice: to {who}{on} and to {who}{on}", func(c claim) bool {
-		return c.last() != c.subject() && every(c.ops, func(op history.Op) bool { return succeeded(op) && op.Out.Value == c.v[0] })
+		return c.last() != c.subject() && every(c.ops, func(op history.Op) bool {
+			return succeeded(op) && op.Out.Value == c.v[0]
+		})
 	}},
 	{"{who} was given no name", func(c claim) bool { return succeeded(c.last()) && c.last().Out.Value == history.Absent }},
 
 	// Logs.
-	{" got offset {n}< of {k}|>", func(c claim) bool { return c.last().In.F == history.Append && entriesOf(c.last())[c.n[0]] != "" }},
+	{" got offset {n}< of {k}|>", func(c claim) bool {
+		return c.last().In.F == history.Append && entriesOf(c.last())[c.n[0]] != ""
+	}},
 	{" after {op} had got offset {n}", func(c claim) bool {
 		return inRealTime(c.last(), c.subject()) && entriesOf(c.last())[c.n[0]] == c.last().In.Value
 	}},
@@ -270,7 +276,9 @@ var collectionClauses = []clause{
 	{"a read {some}returned {v} but lacks {v}, which had been <added|appended> before {v} was", func(c claim) bool {
 		return sees(c.last(), c.v[0]) && !sees(c.last(), c.v[1]) && c.isStoredBefore(c.v[1], c.v[0])
 	}},
-	{"{v} was appended after {v} had been, but is before it in the log", func(c claim) bool { return c.isStoredBefore(c.v[1], c.v[0]) }},
+	{"{v} was appended after {v} had been, but is before it in the log", func(c claim) bool {
+		return c.isStoredBefore(c.v[1], c.v[0])
+	}},
 	{"two reads {some}{some}begin alike, but then one returned {v} and the other one {v}", func(c claim) bool {
 		a, b := splitRows(c.subject().Out.Value), splitRows(c.last().Out.Value)
 		at := slices.Index(a, c.v[0])
@@ -298,8 +306,12 @@ var collectionClauses = []clause{
 	}},
 	{"a <read|poll> {some}returned {topic}", func(c claim) bool { return sees(c.last(), c.topic) }},
 	{" twice", func(c claim) bool { return timesSeen(c.topic, c.last()) > 1 }},
-	{" before the first <add|append> of it began", func(c claim) bool { return len(begunBy(c.last(), c.storers(c.topic))) == 0 }},
-	{" before {v}, which had been appended before {v} was", func(c claim) bool { return c.isStoredBefore(c.v[0], c.topic) && isProved(c) }},
+	{" before the first <add|append> of it began", func(c claim) bool {
+		return len(begunBy(c.last(), c.storers(c.topic))) == 0
+	}},
+	{" before {v}, which had been appended before {v} was", func(c claim) bool {
+		return c.isStoredBefore(c.v[0], c.topic) && isProved(c)
+	}},
 	{"a read {some}lacks {v}, which <had been added|had been appended|another one had returned> before it began", func(c claim) bool {
 		isEarlier := func(op history.Op) bool { return inRealTime(op, c.last()) && (stores(op, c.v[0]) || sees(op, c.v[0])) }
 		return isLookup(c.last()) && !sees(c.last(), c.v[0]) && slices.ContainsFunc(c.onKey(), isEarlier)
@@ -358,7 +370,9 @@ var sumClauses = []clause{
 	{"no combination of <the transfers begun by then leads there|transfers leads from one to the other>", contradictsWithUpdates},
 	{" after {op} had found {result}, but {ops}< and {n} more|> had been acknowledged in between, and no other transfers make up for that",
 		func(c claim) bool {
-			isBetween := func(op history.Op) bool { return op.Changed() && inRealTime(c.ops[1], op) && inRealTime(op, c.ops[0]) }
+			isBetween := func(op history.Op) bool {
+				return op.Changed() && inRealTime(c.ops[1], op) && inRealTime(op, c.ops[0])
+			}
 			return every(c.ops[2:], isBetween) && contradictsWithUpdates(c)
 		}},
 	{", which makes {n}, but the accounts began with 0: {n} <were lost|came from nowhere>", func(c claim) bool {
@@ -411,7 +425,9 @@ var lockClauses = []clause{
 	{", which was out of date: {who} had <got|released it with> token {n} before", func(c claim) bool {
 		return inRealTime(c.last(), c.subject()) && tokenOf(c.last()) == c.n[0] && c.n[0] > tokenOf(c.subject())
 	}},
-	{"<lock|lease> {k} gave {who} token {n}", func(c claim) bool { return hasAcquired(c.last()) && tokenOf(c.last()) == c.n[0] }},
+	{"<lock|lease> {k} gave {who} token {n}", func(c claim) bool {
+		return hasAcquired(c.last()) && tokenOf(c.last()) == c.n[0]
+	}},
 	{" after {who} had <got|released it with> token {n}: each token has to be greater than all before", func(c claim) bool {
 		return inRealTime(c.last(), c.subject()) && tokenOf(c.last()) == c.n[0] && c.n[0] >= tokenOf(c.subject())
 	}},

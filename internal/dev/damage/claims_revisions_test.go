@@ -13,7 +13,12 @@ func showsRevision(c claim) bool { return slices.Contains(revisionsOf(c.last()),
 
 var revisionClauses = []clause{
 	{" <got|made> revision {n}", func(c claim) bool { return c.last().Changed() && int64(c.last().Out.Revision) == c.n[0] }},
-	{" <returned|had returned|had shown|showed|delivered> revision {n}", showsRevision},
+	{" <returned|had returned|showed|delivered> revision {n}", showsRevision},
+	{" had shown that the store had reached revision {n}", func(c claim) bool {
+		// An answer without a revision shows one by what it finds, such as that a delete has taken effect.
+		isKnown := func(op history.Op) bool { return slices.Contains(revisionsOf(op), c.n[0]) }
+		return showsRevision(c) || isLookup(c.last()) && slices.ContainsFunc(c.Ops, isKnown)
+	}},
 	{", of revision {n}", showsRevision},
 	{" at revision {n}<,|>", func(c claim) bool {
 		if c.last().In.F == history.Watch {
@@ -29,7 +34,9 @@ var revisionClauses = []clause{
 	}},
 	{"<each change of a key has to get a greater revision than all before|a read must return the revision of the key's last change>", nil},
 	{"two changes got revision {n}: {op} and {op}", func(c claim) bool {
-		return c.subject() != c.last() && every(c.ops, func(op history.Op) bool { return op.Changed() && int64(op.Out.Revision) == c.n[0] })
+		return c.subject() != c.last() && every(c.ops, func(op history.Op) bool {
+			return op.Changed() && int64(op.Out.Revision) == c.n[0]
+		})
 	}},
 	{"revision {n} was two values", nil}, // the clauses that follow name both
 
@@ -37,8 +44,12 @@ var revisionClauses = []clause{
 	{" ended with revision {n}", func(c claim) bool {
 		return slices.Max(append(revisionsOf(c.last()), integer(c.last().In.Value))) == c.n[0]
 	}},
-	{" returned revision {n}, which is not later", func(c claim) bool { return showsRevision(c) && c.n[0] <= integer(c.last().In.Value) }},
-	{" returned revision {n} twice", func(c claim) bool { return count(revisionsOf(c.last()), func(n int64) bool { return n == c.n[0] }) > 1 }},
+	{" returned revision {n}, which is not later", func(c claim) bool {
+		return showsRevision(c) && c.n[0] <= integer(c.last().In.Value)
+	}},
+	{" returned revision {n} twice", func(c claim) bool {
+		return count(revisionsOf(c.last()), func(n int64) bool { return n == c.n[0] }) > 1
+	}},
 	{" returned revision {n} after revision {n}", func(c claim) bool {
 		all := revisionsOf(c.last())
 		return slices.Contains(all, c.n[1]) && slices.Contains(all[slices.Index(all, c.n[1]):], c.n[0])
@@ -98,12 +109,28 @@ var revisionClauses = []clause{
 	{" has a <write of {v} to|delete of> {k}, and {op} showed that batch at revision {n}", func(c claim) bool {
 		return asksToStore(c.back(2), c.key, append(c.v, history.Absent)[0]) && showsRevision(c)
 	}},
-	{" fits best at revision {n}", func(c claim) bool { return mayHaveUpdated(c.last()) && c.last().Out.Revision == 0 }},
-	{" as the next after revision {n}", func(c claim) bool { return showsRevision(c) || int64(c.last().In.Value.Cursor().After) == c.n[0] }},
-	{" delivered revision {n} without {k}< in the same message|>", func(c claim) bool {
-		return !slices.ContainsFunc(changesOf(c.last()), func(row history.Change) bool { return row.Key == c.key && int64(row.Revision) == c.n[0] })
+	{" fits best at revision {n}", func(c claim) bool {
+		// An outage that may erase all data also voids the revisions before it.
+		isVoid := len(c.test.Outages) > 0 && c.last().Invoke < c.Faults[0].To
+		return mayHaveUpdated(c.last()) && (c.last().Out.Revision == 0 || isVoid)
 	}},
-	{"it had asked for the changes after revision {n}", func(c claim) bool { return int64(c.last().In.Value.Cursor().After) == c.n[0] }},
+	{" went on from revision {n} to {n} before it had delivered {k}", func(c claim) bool {
+		rows := changesOf(c.last())
+		next := slices.IndexFunc(rows, func(row history.Change) bool { return int64(row.Revision) == c.n[1] })
+		isIt := func(row history.Change) bool { return row.Key == c.key && int64(row.Revision) == c.n[0] }
+		return next >= 0 && !slices.ContainsFunc(rows[:next], isIt)
+	}},
+	{" as the next after revision {n}", func(c claim) bool {
+		return showsRevision(c) || int64(c.last().In.Value.Cursor().After) == c.n[0]
+	}},
+	{" delivered revision {n} without {k} in the same message", func(c claim) bool {
+		return !slices.ContainsFunc(changesOf(c.last()), func(row history.Change) bool {
+			return row.Key == c.key && int64(row.Revision) == c.n[0]
+		})
+	}},
+	{"it had asked for the changes after revision {n}", func(c claim) bool {
+		return int64(c.last().In.Value.Cursor().After) == c.n[0]
+	}},
 	{"it had already delivered revision {n}", func(c claim) bool {
 		return showsRevision(c) || int64(c.last().In.Value.Cursor().After) == c.n[0]
 	}},
@@ -132,12 +159,16 @@ var revisionClauses = []clause{
 	{"that change began only after the answer", func(c claim) bool {
 		return slices.ContainsFunc(c.ops, func(op history.Op) bool { return inRealTime(c.subject(), op) })
 	}},
-	{" was told that revision {n} is compacted", func(c claim) bool { return c.last().Out.Value == changes.Compacted || c.last().Out.Revision > 0 }},
+	{" was told that revision {n} is compacted", func(c claim) bool {
+		return c.last().Out.Value == changes.Compacted || c.last().Out.Revision > 0
+	}},
 	{"the store promises to compact only on request, and there had been none", func(c claim) bool {
 		return !slices.ContainsFunc(c.test.Compactions, func(p history.Period) bool { return p.From <= c.last().End })
 	}},
 	{"began after the last request to compact had ended", func(c claim) bool {
-		return !slices.ContainsFunc(c.test.Compactions, func(p history.Period) bool { return p.From <= c.subject().End && p.To > c.last().Start })
+		return !slices.ContainsFunc(c.test.Compactions, func(p history.Period) bool {
+			return p.From <= c.subject().End && p.To > c.last().Start
+		})
 	}},
 	{"no node's final read showed all acknowledged batches, for which replicas have {d}", func(c claim) bool {
 		return !c.isMain(c.subject()) && isLapse(c.d[0], recoverTime)

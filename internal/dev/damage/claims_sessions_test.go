@@ -69,14 +69,21 @@ func (c claim) causallyPrecedes(older, newer history.Value) bool {
 }
 
 var transactionClauses = []clause{
-	{"{T} is {who}'s transaction: {text}", func(c claim) bool { return c.subject() == c.last() && describes(c.text, c.last()) }},
+	{"{T} is {who}'s transaction: {text}", func(c claim) bool {
+		return c.subject() == c.last() && describes(c.text, c.last())
+	}},
 	{"if {T} came before {T}", nil},
+	{"there is no order of these transactions in which each could read what it did", nil},
 	{"<neither|none of them> can come first", nil},
-	{"{T} came before {T} in the same session", func(c claim) bool { return c.back(2).Who() == c.last().Who() && c.back(2).Invoke < c.last().Invoke }},
+	{"{T} came before {T} in the same session", func(c claim) bool {
+		return c.back(2).Who() == c.last().Who() && c.back(2).Invoke < c.last().Invoke
+	}},
 	{"{T} had committed before {T} began", func(c claim) bool { return inRealTime(c.back(2), c.last()) }},
 
 	// Here "before" is the order of a key's versions, and not that of the clock.
-	{"{T} read {k} before {T} <wrote|appended> {v} to it", func(c claim) bool { return c.misses(c.back(2), c.v[0]) && c.writes(c.last(), c.v[0]) }},
+	{"{T} read {k} before {T} <wrote|appended> {v} to it", func(c claim) bool {
+		return c.misses(c.back(2), c.v[0]) && c.writes(c.last(), c.v[0])
+	}},
 	{"{T} <wrote|appended> {v} to {k} before {T} read it", func(c claim) bool {
 		return c.writes(c.back(2), c.v[0]) && c.seesIn(c.last(), c.key, c.v[0])
 	}},
@@ -89,7 +96,9 @@ var transactionClauses = []clause{
 	{"{T} read {k} without {v}, which {T} had appended before", func(c claim) bool {
 		return c.misses(c.back(2), c.v[0]) && c.writes(c.last(), c.v[0]) && c.last().Invoke < c.back(2).Invoke
 	}},
-	{"{T} had written {v} there before", func(c claim) bool { return c.writes(c.last(), c.v[0]) && c.last().Invoke < c.back(2).Invoke }},
+	{"{T} had written {v} there before", func(c claim) bool {
+		return c.writes(c.last(), c.v[0]) && c.last().Invoke < c.back(2).Invoke
+	}},
 	{", which lacks {v}, although {T} had appended that and committed before", func(c claim) bool {
 		return c.misses(c.back(2), c.v[0]) && c.writes(c.last(), c.v[0]) && inRealTime(c.last(), c.back(2))
 	}},
@@ -103,7 +112,9 @@ var transactionClauses = []clause{
 	{", which {T} changed again before it committed", func(c claim) bool { return c.writesMoreAfter(c.last(), c.topic) }},
 	{"{T} had appended more after {v} before it committed", func(c claim) bool { return c.writesMoreAfter(c.last(), c.v[0]) }},
 	{" before it <wrote that|appended {topic}> there itself", func(c claim) bool { return c.writes(c.last(), c.topic) }},
-	{", not what it had written there itself", func(c claim) bool { return slices.ContainsFunc(c.stepsOf(c.last()), mayHaveUpdated) }},
+	{", not what it had written there itself", func(c claim) bool {
+		return slices.ContainsFunc(c.stepsOf(c.last()), mayHaveUpdated)
+	}},
 	{", which should end with {v}, because {T} had appended that itself", func(c claim) bool {
 		own := strings.Fields(strings.Trim(string(c.v[0]), "[]"))
 		return c.last() == c.back(2) && every(own, func(v string) bool { return c.writes(c.last(), history.Value(v)) })
@@ -159,12 +170,16 @@ func (c claim) writesMoreAfter(txn history.Op, v history.Value) bool {
 
 // misses reports whether a transaction has a read of the key that does not show v.
 func (c claim) misses(txn history.Op, v history.Value) bool {
-	return slices.ContainsFunc(c.stepsOf(txn), func(op history.Op) bool { return isLookup(op) && succeeded(op) && !sees(op, v) })
+	return slices.ContainsFunc(c.stepsOf(txn), func(op history.Op) bool {
+		return isLookup(op) && succeeded(op) && !sees(op, v)
+	})
 }
 
 // readsList reports whether a transaction has a read of the key with the given result.
 func (c claim) readsList(txn history.Op, result history.Value) bool {
-	return slices.ContainsFunc(c.stepsOf(txn), func(op history.Op) bool { return isLookup(op) && spells(result.String(), op.Out.Value) })
+	return slices.ContainsFunc(c.stepsOf(txn), func(op history.Op) bool {
+		return isLookup(op) && spells(result.String(), op.Out.Value)
+	})
 }
 
 // spells reports whether a text such as "[1 … 5]" stands for v.

@@ -5,8 +5,8 @@
 // every order of the operations, says whether the history still keeps the promise. The verdict of the whole run must
 // agree.
 //
-// The specification follows the definitions in docs/checking/correctness.md, docs/reference/workloads.md and docs/checking/transactions.md, and
-// calls no checker.
+// The specification follows the definitions in docs/checking/correctness.md, docs/reference/workloads.md and
+// docs/checking/transactions.md, and calls no checker.
 //
 // A second test reads the explanations of faulty runs as a user would. Each sentence must consist of known clauses, each
 // clause must be true of the whole recorded history, and each operation that a headline names must be drawn.

@@ -6,6 +6,8 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // An outage either erases an earlier update, or leaves it as it was. It is not enough to give the update an unknown
@@ -53,7 +55,23 @@ func checkPeriod(ops, earlier []history.Op, check func([]history.Op) checker.Ver
 
 	// Which adds make up a sum is NP-hard, so the search has a bound.
 	s := survivorSearch{check: check, checksLeft: 256 + 4*len(undecided)}
-	return s.decide(settled, undecided)
+	return withoutAssumptions(s.decide(settled, undecided))
+}
+
+// withoutAssumptions gives the verdict of a search for survivors a plain explanation. Its own is about the last choice of
+// survivors that was tried, and is not true of the history.
+func withoutAssumptions(v checker.Verdict) checker.Verdict {
+	core := checker.CoreOf(v.Evidence)
+	if core == nil {
+		return v
+	}
+
+	plain := *core
+	v.Reason = textfmt.Sentence(violation.Shown(core).Culprit.Claim() +
+		", but no choice of the updates that survived the outage explains that together with the other results")
+	plain.Sentences = []string{v.Reason}
+	v.Evidence = &plain
+	return v
 }
 
 // decide returns a Valid verdict if ops pass with some of the undecided updates restored, and the others erased.
