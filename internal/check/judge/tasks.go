@@ -62,6 +62,9 @@ func CheckKeys(
 	return checker.MergeKeys(p.Name(), verdicts...)
 }
 
+// porcupineBytesFirst is the memory of each task in the first pass of [checker.Porcupine].
+const porcupineBytesFirst = 16 << 20
+
 // Run returns the verdict of each task. The tasks first run in parallel, each with a share of the memory budget. Tasks
 // that stay undecided then run again one at a time, each with the whole budget. Tasks are independent, so their order
 // does not affect the verdicts.
@@ -76,9 +79,20 @@ func Run(ctx context.Context, lim checker.Limits, tasks []Task) []checker.Verdic
 	}
 	gauge := GaugeOf(ctx)
 	gauge.Keys.Store(int64(len(tasks)))
-	if workers := min(runtime.GOMAXPROCS(0), len(tasks)); workers > 1 {
+
+	// Porcupine's search of a hard key ends only with its memory. So every key first gets a little, which most need.
+	workers := min(runtime.GOMAXPROCS(0), len(tasks))
+	var shares []int64
+	if lim.Algorithm == checker.Porcupine && len(tasks) > 1 {
+		shares = append(shares, min(porcupineBytesFirst, lim.MemoryBytes/int64(workers)))
+	}
+	if workers > 1 {
+		shares = append(shares, lim.MemoryBytes/int64(workers))
+	}
+
+	for _, bytes := range shares {
 		share := lim
-		share.MemoryBytes /= int64(workers)
+		share.MemoryBytes = bytes
 		if !runPending(ctx, share, workers, tasks, pending, verdicts) {
 			return verdicts // a second pass would only use up the time of later stages
 		}

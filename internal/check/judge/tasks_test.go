@@ -3,6 +3,8 @@ package judge
 import (
 	"context"
 	"regexp"
+	"runtime"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -95,4 +97,27 @@ func TestStuckPropertyIsAbandoned(t *testing.T) {
 	v = Hold(history.History{}).Check(t.Context(), whole{begun: func() {}, until: until}, checker.Limits{})
 	require.Equal(t, checker.Valid, v.Status)
 	require.Empty(t, v.Parts)
+}
+
+func TestPorcupinesHardKeysDoNotHoldUpAnEasyOne(t *testing.T) {
+	ctx, timeUp := context.WithCancel(t.Context())
+	defer timeUp()
+
+	// A hard key uses up a little memory at once, but with more it uses up the time.
+	hard := Task{Judge: func(_ context.Context, lim checker.Limits) checker.Verdict {
+		if lim.MemoryBytes > porcupineBytesFirst {
+			timeUp()
+		}
+		return checker.Verdict{}
+	}}
+	easy := Task{Judge: func(ctx context.Context, _ checker.Limits) checker.Verdict {
+		if ctx.Err() != nil {
+			return checker.Verdict{}
+		}
+		return checker.Verdict{Status: checker.Valid}
+	}}
+
+	tasks := append(slices.Repeat([]Task{hard}, runtime.GOMAXPROCS(0)), easy)
+	verdicts := Run(ctx, checker.Limits{Algorithm: checker.Porcupine, MemoryBytes: 1 << 40}, tasks)
+	require.Equal(t, checker.Valid, verdicts[len(tasks)-1].Status)
 }
