@@ -11,7 +11,7 @@ import (
 	"senkei/nemesis"
 )
 
-// This file finds out when crashed nodes were back. The history records only when their restart began.
+// This file gathers the evidence of when crashed nodes were back. The history records only when their restart began.
 
 // describeRestarts tells a report when nodes were down, and when they answered again.
 func (t Test) describeRestarts(content *report.Report, polls []expect.Observation) {

@@ -50,9 +50,6 @@ const (
 	// porcupineBytesMax bounds its memory, as does half of the check's limit. This also ends the search of a hopeless
 	// key after about a second.
 	porcupineBytesMax = 256 << 20
-	// porcupineBytesFirst is its memory for a first round of all keys. Most need no more, and would otherwise get no
-	// turn behind a few hopeless ones.
-	porcupineBytesFirst = 16 << 20
 	// A search may be slow without using memory. So in each round, a key gets only this percentage of the time left.
 	porcupineKeyPercentFirst, porcupineKeyPercentMax = 10, 50
 )
@@ -130,7 +127,10 @@ func (j *runJudge) askPorcupine(
 	}
 
 	// Every key gets the small budget before any gets the large one.
-	rounds := []keyBudget{{min(porcupineBytesFirst, bytesMax), porcupineKeyPercentFirst}, {bytesMax, porcupineKeyPercentMax}}
+	rounds := []keyBudget{
+		{min(judge.PorcupineBytesFirst, bytesMax), porcupineKeyPercentFirst},
+		{bytesMax, porcupineKeyPercentMax},
+	}
 	for _, budget := range rounds {
 		for i, status := range asked {
 			if len(open[i]) == 0 || ctx.Err() != nil {

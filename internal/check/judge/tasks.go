@@ -62,8 +62,9 @@ func CheckKeys(
 	return checker.MergeKeys(p.Name(), verdicts...)
 }
 
-// porcupineBytesFirst is the memory of each task in the first pass of [checker.Porcupine].
-const porcupineBytesFirst = 16 << 20
+// PorcupineBytesFirst is Porcupine's memory for a first round of all keys. Most need no more, and would otherwise get no
+// turn behind a few hopeless ones.
+const PorcupineBytesFirst = 16 << 20
 
 // Run returns the verdict of each task. The tasks first run in parallel, each with a share of the memory budget. Tasks
 // that stay undecided then run again one at a time, each with the whole budget. Tasks are independent, so their order
@@ -80,11 +81,11 @@ func Run(ctx context.Context, lim checker.Limits, tasks []Task) []checker.Verdic
 	gauge := GaugeOf(ctx)
 	gauge.Keys.Store(int64(len(tasks)))
 
-	// Porcupine's search of a hard key ends only with its memory. So every key first gets a little, which most need.
+	// Porcupine's search of a hard key ends only with its memory, so it gets an extra pass.
 	workers := min(runtime.GOMAXPROCS(0), len(tasks))
 	var shares []int64
 	if lim.Algorithm == checker.Porcupine && len(tasks) > 1 {
-		shares = append(shares, min(porcupineBytesFirst, lim.MemoryBytes/int64(workers)))
+		shares = append(shares, min(PorcupineBytesFirst, lim.MemoryBytes/int64(workers)))
 	}
 	if workers > 1 {
 		shares = append(shares, lim.MemoryBytes/int64(workers))

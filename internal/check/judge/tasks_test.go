@@ -105,7 +105,7 @@ func TestPorcupinesHardKeysDoNotHoldUpAnEasyOne(t *testing.T) {
 
 	// A hard key uses up a little memory at once, but with more it uses up the time.
 	hard := Task{Judge: func(_ context.Context, lim checker.Limits) checker.Verdict {
-		if lim.MemoryBytes > porcupineBytesFirst {
+		if lim.MemoryBytes > PorcupineBytesFirst {
 			timeUp()
 		}
 		return checker.Verdict{}
