@@ -126,6 +126,19 @@ func (l *lossFinder) isStillShown(write history.Op) bool {
 	return showsWrite(l.finalRead) || slices.ContainsFunc(l.otherReads, showsWrite)
 }
 
+// isKept reports whether a replica's last read, or a later page of it, shows an element. That read may be illegal for
+// another reason, such as an element that is repeated or out of place.
+func (l *lossFinder) isKept(write history.Op) bool {
+	if replacesValue(write) {
+		return false
+	}
+	lastReads := append(slices.Clone(l.otherReads), l.finalRead)
+	return slices.ContainsFunc(l.history.Ops, func(op history.Op) bool {
+		isLast := func(read history.Op) bool { return read.Node == op.Node && read.Invoke <= op.Invoke }
+		return op.Looked() && op.Invoke > write.Complete && slices.ContainsFunc(lastReads, isLast) && l.shows(op, write)
+	})
+}
+
 // findShownGap returns the gap that the explanation shows: that of write, or of another write that replaced it.
 // lost lists the known lost writes.
 func (l *lossFinder) findShownGap(write history.Op, lost []history.Op) gap {

@@ -159,7 +159,7 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 		lost = l.confirmLost()
 		isPartial = len(l.lost) == lostMax
 	}
-	lost = slices.DeleteFunc(slices.Clone(lost), l.isOnLaterPage)
+	lost = slices.DeleteFunc(slices.Clone(lost), l.isKept)
 	if len(lost) == 0 {
 		return nil
 	}

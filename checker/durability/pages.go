@@ -1,8 +1,6 @@
 package durability
 
 import (
-	"slices"
-
 	"senkei/history"
 	"senkei/internal/check/observed"
 )
@@ -44,11 +42,4 @@ func decisivePages(reads, ops []history.Op) []history.Op {
 		}
 	}
 	return decisive
-}
-
-// isOnLaterPage reports whether a poll after the decisive one shows write. Its entry is then out of place, but not lost.
-func (l *lossFinder) isOnLaterPage(write history.Op) bool {
-	return slices.ContainsFunc(l.history.Ops, func(op history.Op) bool {
-		return op.In.F == history.Poll && op.Invoke > l.finalRead.Invoke && l.shows(op, write)
-	})
 }

@@ -78,6 +78,8 @@ func (Lease) Decide(ops []history.Op) (model.Decision, bool) {
 	switch {
 	case before == after:
 		return violationf(proof, "token %d was released before it was given", after), true
+	case !isAcked(ops[late.op]): // no answer shows that this acquire got the token
+		return violationf(proof, "token %d was released, but it cannot have been given to anybody", after), true
 	case ops[late.op].In.F == history.Release:
 		why = "the lease was released with token %d although %d had been given before"
 	}

@@ -96,8 +96,8 @@ func (r *revisions) candidates() map[updateArgs][]candidate {
 }
 
 // describeUncreated returns the message for a violation in which an operation saw the value and revision in v, but
-// no update can account for them.
-func (r *revisions) describeUncreated(v *version) string {
+// no update can account for them. It also returns the positions of the operations that the message is about.
+func (r *revisions) describeUncreated(v *version) (why string, suspects []int) {
 	stored := 0
 	for _, op := range r.ops {
 		if value, changes := storedValue(op); changes && value == v.value {
@@ -105,12 +105,12 @@ func (r *revisions) describeUncreated(v *version) string {
 		}
 	}
 	for _, other := range r.versions {
-		if stored == 1 && other.value == v.value && other.revision != v.revision {
+		if stored == 1 && other.seen != noIndex && other.value == v.value && other.revision != v.revision {
 			return fmt.Sprintf("%s was seen at revisions %d and %d, but it was written only once",
-				v.value, min(other.revision, v.revision), max(other.revision, v.revision))
+				v.value, min(other.revision, v.revision), max(other.revision, v.revision)), []int{other.seen, v.seen}
 		}
 	}
-	return fmt.Sprintf("%s was seen at revision %d, but no write can have stored it there", v.value, v.revision)
+	return fmt.Sprintf("%s was seen at revision %d, but no write can have stored it there", v.value, v.revision), []int{v.seen}
 }
 
 // assignCreators finds, for each revision that somebody saw, the update that wrote it. Usually an acknowledged
@@ -138,9 +138,10 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 			if swapped[v.value] {
 				return nil, false
 			}
-			d := r.newViolation([]int{v.seen}, "%s", r.describeUncreated(v))
+			why, suspects := r.describeUncreated(v)
+			d := r.newViolation([]int{v.seen}, "%s", why)
 			if stored[v.value] { // candidates exist, but other versions use them up or they began too late
-				d.Proof = nil
+				d.Proof, d.Suspects = nil, suspects
 			}
 			return &d, true
 		case r.ops[v.creator].In.F == history.CAS && r.ops[v.creator].In.Expect != before.value:

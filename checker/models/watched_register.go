@@ -209,7 +209,7 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 		return model.Decision{}, false
 	}
 	if violation != nil {
-		return model.Decision{Why: violation.Why}, true
+		return model.Decision{Why: violation.Why, Suspects: slices.Concat(violation.Proof, violation.Suspects)}, true
 	}
 	if _, _, found := findInversionWithEnds(r.ranked, r.ends); found {
 		return model.Decision{

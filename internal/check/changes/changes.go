@@ -264,6 +264,18 @@ func (s *scan) reportAmong(kind checker.Kind, culprit *history.Op, others []*his
 	if i := slices.IndexFunc(s.findings, isSameKind); i >= 0 && s.findings[i].completeAt <= completeAt {
 		return
 	}
+
+	// The clause about a part of a batch names the batch too.
+	for _, arg := range args {
+		e, _ := arg.(*entry)
+		if m, ok := arg.(*mismatch); ok {
+			e = m.contrary
+		}
+		if e != nil && e.isImplied && !slices.Contains(ops, *e.request) {
+			ops = append(ops, *e.request)
+		}
+	}
+
 	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	core := &checker.Core{
 		Key: culprit.In.Key, Culprit: *culprit, Ops: ops, Named: slices.Clone(ops),

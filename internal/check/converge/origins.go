@@ -47,7 +47,7 @@ func (p origins) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
 	if len(spanning.ops) > 0 {
 		for _, ops := range keys {
 			for _, op := range ops {
-				if !op.In.F.SpansKeys() && !op.Looked() {
+				if !op.In.F.SpansKeys() && !op.In.ReadOnly() {
 					spanning.ops = append(spanning.ops, op)
 				}
 			}

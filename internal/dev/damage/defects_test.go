@@ -31,7 +31,11 @@ func recordFaulty(rng *rand.Rand, w workloads.Workload, promise harness.Test) ru
 		}
 	}
 	scale := pick(rng, []int{1, 1, 1, 1, 1, 2, 2, 5})
-	r := recordScript(rng, w, promise, script{scale: scale, keyScale: pick(rng, []int{1, scale}), halfway: halfway})
+	keyScale := pick(rng, []int{1, scale})
+	if w.Object == history.OnBank || promise.Crash == harness.KeepsNothing {
+		keyScale = 1 // the search for lost transfers, or for the survivors of an outage, takes exponential time
+	}
+	r := recordScript(rng, w, promise, script{scale: scale, keyScale: keyScale, halfway: halfway})
 
 	wrongAnswers := rng.IntN(4) / 3
 	if mishap == nil {
