@@ -167,6 +167,8 @@ func (w Work) run(ctx context.Context, program, dir string, args ...string) (str
 	defer cancel()
 	command := exec.CommandContext(limited, program, args...)
 	command.Dir = dir
+	// Property tests must give the same verdict each time, and leave no file in the source tree.
+	command.Env = append(command.Environ(), "RAPID_SEED=1", "RAPID_NOFAILFILE=true")
 	output, err := command.CombinedOutput()
 	if limited.Err() != nil {
 		err = errTimeout

@@ -50,6 +50,8 @@ var knownMistakes = []knownMistake{
 	{"replication_outlived_write", `AppendReply .* match 0$`, `^n2 commits up to 2`},
 	{"commit_figure8", ``, `^n1 commits up to [23]$`},
 
+	{"checkquorum_busy_disk", `^n1 leader`, `^n1 (follower|pre-candidate)`},
+
 	{"snapshot_lagging_follower", `^n1 leader .* …2 `, `^n1 leader .* …[3-9] `},
 	{"snapshot_stale", `AppendReply .* match`, `SnapshotReply|persists chunk`},
 	{"snapshot_keeps_log", `keeps the log`, `persists .*snapshot .*\)$`},

@@ -19,6 +19,10 @@ scripts:
   - snapshot_reordered
   - snapshot_keeps_log
   - snapshot_conflicting_log
+tests:
+  - package: node/raft
+    run: ^TestLogAgreesWithAPlainList$
+    rule: Compacting and installing keep the log's entries, indices and sizes right, however far the disk lags behind.
 en:
   summary: Forget the beginning of the log, and bring the state to those who need it.
   questions:

@@ -13,6 +13,7 @@ scripts:
   - replication_outlived_write
   - read_waits_for_state
   - checkquorum_disk
+  - checkquorum_busy_disk
 tests:
   - package: node/storage
     run: ^TestWriteAllGroupsWrites$

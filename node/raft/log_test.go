@@ -179,7 +179,7 @@ func (m *logModel) compact(t *rapid.T) {
 	index := rapid.Uint64Range(m.base, m.applied).Draw(t, "index")
 	meta := m.log.compact(index)
 	m.base = index
-	require.Equal(t, SnapshotMeta{Index: index, Term: m.term(index)}, meta)
+	require.Equal(t, SnapshotMeta{Index: index, Term: m.term(index)}, meta, "compact must return the metadata of the last dropped entry")
 }
 
 // install installs a snapshot that ends beyond the commit index. Its last entry may or may not
@@ -201,7 +201,8 @@ func (m *logModel) install(t *rapid.T) {
 		m.disk = slices.Clone(m.entries[:index])
 	}
 	m.base, m.commit, m.applied = index, index, index
-	require.Equal(t, onDisk, m.log.install(SnapshotMeta{Index: index, Term: m.term(index)}))
+	require.Equal(t, onDisk, m.log.install(SnapshotMeta{Index: index, Term: m.term(index)}),
+		"raftLog.install must return true exactly if the log holds the snapshot's last entry and has handed it to the disk.")
 }
 
 func (m *logModel) slice(t *rapid.T) {
@@ -259,7 +260,7 @@ func (m *logModel) lend(entries []Entry) {
 // check verifies the invariants after every step.
 func (m *logModel) check(t *rapid.T) {
 	l := m.log
-	require.Equal(t, len(m.entries), int(l.lastIndex()))
+	require.Equal(t, len(m.entries), int(l.lastIndex()), "the log ends at the wrong index")
 	size, uncommitted := 0, 0
 	for _, e := range m.entries[m.base:] {
 		size += e.sizeBytes()
@@ -267,22 +268,22 @@ func (m *logModel) check(t *rapid.T) {
 			uncommitted += e.sizeBytes()
 		}
 	}
-	require.Equal(t, size, l.sizeBytes)
-	require.Equal(t, uncommitted, l.uncommittedBytes)
-	require.Equal(t, m.base, l.base)
+	require.Equal(t, size, l.sizeBytes, "sizeBytes is not the size of the entries")
+	require.Equal(t, uncommitted, l.uncommittedBytes, "uncommittedBytes is not the size of the entries after commit")
+	require.Equal(t, m.base, l.base, "base is wrong")
 	for i := m.base; i <= m.last(); i++ {
-		require.True(t, l.matches(i, m.term(i)), "entry %d", i)
+		require.True(t, l.matches(i, m.term(i)), "entry %d is missing or has the wrong term", i)
 		require.False(t, l.matches(i, m.term(i)+1), "entry %d", i)
 	}
 	require.False(t, l.matches(m.last()+1, m.term(m.last())))
 	require.Equal(t, m.term(m.last()), l.lastTerm())
 
-	require.Equal(t, m.commit, l.commit)
-	require.Equal(t, m.applied, l.applied)
-	require.LessOrEqual(t, l.applied, l.stable)
-	require.LessOrEqual(t, l.stable, l.handed)
-	require.LessOrEqual(t, l.handed, l.lastIndex())
-	require.LessOrEqual(t, int(l.stable), len(m.disk))
+	require.Equal(t, m.commit, l.commit, "commit is wrong")
+	require.Equal(t, m.applied, l.applied, "applied is wrong")
+	require.LessOrEqual(t, l.applied, l.stable, "stable lies before applied")
+	require.LessOrEqual(t, l.stable, l.handed, "handed lies before stable")
+	require.LessOrEqual(t, l.handed, l.lastIndex(), "handed lies beyond the log")
+	require.LessOrEqual(t, int(l.stable), len(m.disk), "stable lies beyond what the disk holds")
 	sameEntries(t, m.entries[m.base:l.stable], m.disk[m.base:l.stable], "called durable and is not")
 	if m.settled() {
 		require.Equal(t, l.lastIndex(), l.stable, "durable, and not called so")

@@ -43,7 +43,7 @@ var rules = []struct{ source, rule, scripts string }{
 	{"thesis §6.4", "many reads share a round", "read_shares_a_round"},
 	{"thesis §6.4", "a read waits for the state to reach its index", "read_waits_for_state"},
 	{"thesis §6.4.1", "a lease answers without a round", "lease_read lease_binds_the_restarted lease_binds_without_leader lease_ends_with_transfer"},
-	{"thesis §6.2", "a leader that hears no majority steps down", "checkquorum checkquorum_disk checkquorum_slow_disks"},
+	{"thesis §6.2", "a leader that hears no majority steps down", "checkquorum checkquorum_disk checkquorum_busy_disk checkquorum_slow_disks"},
 	{"thesis §9.6", "a server asks first whether it could win", "election_prevote_keeps_leader election_prevote_teaches_term election_stale_prevote"},
 	{"thesis §4.1", "a configuration is in force as soon as it is in the log, and goes with it", "membership_add membership_rolls_back"},
 	{"thesis §4.1 and its correction", "one change at a time, after an entry of the own term", "membership_one_at_a_time"},

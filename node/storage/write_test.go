@@ -65,28 +65,32 @@ func TestWriteAllGroupsWrites(t *testing.T) {
 	long := func(token uint64) replica.Effect {
 		return replica.Persist{Token: token, Entries: []raft.Entry{{Data: make([]byte, limits.GroupBytesMax/2)}}}
 	}
-	for says, c := range map[string]struct {
+	// The storage lab shows the rule of a failed case to the student.
+	for rule, c := range map[string]struct {
 		effects []replica.Effect
 		fails   string
 		want    []string
 	}{
-		"nothing":                        {nil, "", nil},
-		"one sync for all entries":       {[]replica.Effect{entry(1), entry(2), entry(3)}, "", []string{"persist [1 2 3]", "durable 3"}},
-		"long entries in several":        {[]replica.Effect{long(1), change(7), long(2), entry(3), long(4)}, "", []string{"persist [1 2 3]", "durable 3", "apply [7]", "persist [4]", "durable 4"}},
-		"the state after the log":        {[]replica.Effect{entry(1), change(7), entry(2), change(8)}, "", []string{"persist [1 2]", "durable 2", "apply [7 8]"}},
-		"the state alone":                {[]replica.Effect{change(7), change(8)}, "", []string{"apply [7 8]"}},
-		"a snapshot after what is older": {[]replica.Effect{entry(4), change(7), installs, entry(6)}, "", []string{"persist [4]", "durable 4", "apply [7]", "persist [5 6]", "durable 6"}},
-		"a chunk in its place":           {[]replica.Effect{entry(1), stage, entry(2)}, "", []string{"persist [1]", "durable 1", "stage 3", "persist [2]", "durable 2"}},
-		"a compaction in its place":      {[]replica.Effect{change(8), compact, change(9)}, "", []string{"apply [8]", "compact 8", "apply [9]"}},
-		"a failed sync is not durable":   {[]replica.Effect{entry(1), change(7)}, "persist", nil},
-		"a failed chunk ends the work":   {[]replica.Effect{entry(1), stage, entry(2)}, "stage", []string{"persist [1]", "durable 1"}},
-		"a failed group ends the work":   {[]replica.Effect{change(8), compact}, "apply", nil},
-		"a failed compaction, too":       {[]replica.Effect{compact, entry(1)}, "compact", nil},
+		"no effect, no call":                 {nil, "", nil},
+		"one sync for all entries":           {[]replica.Effect{entry(1), entry(2), entry(3)}, "", []string{"persist [1 2 3]", "durable 3"}},
+		"a full group is written":            {[]replica.Effect{long(1), change(7), long(2), entry(3), long(4)}, "", []string{"persist [1 2 3]", "durable 3", "apply [7]", "persist [4]", "durable 4"}},
+		"the state is written after the log": {[]replica.Effect{entry(1), change(7), entry(2), change(8)}, "", []string{"persist [1 2]", "durable 2", "apply [7 8]"}},
+		"changes alone need no Persist":      {[]replica.Effect{change(7), change(8)}, "", []string{"apply [7 8]"}},
+		"a Persist that installs a snapshot begins a new group": {
+			[]replica.Effect{entry(4), change(7), installs, entry(6)}, "",
+			[]string{"persist [4]", "durable 4", "apply [7]", "persist [5 6]", "durable 6"},
+		},
+		"a chunk keeps its place":           {[]replica.Effect{entry(1), stage, entry(2)}, "", []string{"persist [1]", "durable 1", "stage 3", "persist [2]", "durable 2"}},
+		"a compaction keeps its place":      {[]replica.Effect{change(8), compact, change(9)}, "", []string{"apply [8]", "compact 8", "apply [9]"}},
+		"a failed sync is not durable":      {[]replica.Effect{entry(1), change(7)}, "persist", nil},
+		"a failed chunk ends the work":      {[]replica.Effect{entry(1), stage, entry(2)}, "stage", []string{"persist [1]", "durable 1"}},
+		"a failed group ends the work":      {[]replica.Effect{change(8), compact}, "apply", nil},
+		"a failed compaction ends the work": {[]replica.Effect{compact, entry(1)}, "compact", nil},
 	} {
-		t.Run(says, func(t *testing.T) {
+		t.Run(rule, func(t *testing.T) {
 			r := &recorder{fails: c.fails}
 			err := storage.WriteAll(r, c.effects, limits.GroupBytesMax, r.durable)
-			require.Equal(t, c.want, r.calls)
+			require.Equal(t, c.want, r.calls, "The rule: %s. The calls must be %q, and are %q.", rule, c.want, r.calls)
 			if c.fails != "" {
 				require.ErrorIs(t, err, errRefused)
 				return
