@@ -15,8 +15,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/checker"
+	"senkei/checker/consistency"
+	"senkei/history"
 )
 
 var update = flag.Bool("update", false, "draw the pictures anew")
@@ -55,6 +60,32 @@ func TestBarsOverlapOnlyIfTheirOperationsDo(t *testing.T) {
 	write, firstRead, secondRead := bars[0], bars[1], bars[2]
 	require.IsIncreasing(t,
 		[]int{write.left, firstRead.left, firstRead.right, secondRead.left, write.right, secondRead.right})
+}
+
+// Where the page speaks of the session guarantees, the marked reads are exactly those that break one.
+func TestStaleReadsAreThoseThatBreakASessionGuarantee(t *testing.T) {
+	paths, err := filepath.Glob("../histories/[4-8]-*.jsonl")
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+
+	for _, path := range paths {
+		bars := layOut(t, read(t, path))
+		whole, err := history.ReadFile(path)
+		require.NoError(t, err)
+
+		// Judge each operation together with all that are not marked.
+		for judged, b := range bars {
+			h := whole
+			h.Ops = nil
+			for i, op := range whole.Ops {
+				if i == judged || !bars[i].isStale(bars) {
+					h.Ops = append(h.Ops, op)
+				}
+			}
+			verdict := consistency.Sessions().Check(t.Context(), h, checker.Limits{})
+			require.Equal(t, b.isStale(bars), verdict.Status == checker.Invalid, "%s: %+v", path, b)
+		}
+	}
 }
 
 var (
@@ -106,19 +137,42 @@ const (
 
 // bar is one operation in a picture.
 type bar struct {
-	process     int // counts from 1
-	f, label    string
-	left, right int
+	process       int // counts from 1
+	f, key, value string
+	left, right   int
 }
+
+func (b bar) label() string { return b.key + "=" + b.value }
+
+// isStale reports whether b is a read that misses a newer write, although that write ended before b began. A write is
+// newer if it began after the write that b saw had ended. No history writes a value twice.
+func (b bar) isStale(all []bar) bool {
+	if b.f != "read" {
+		return false
+	}
+
+	seenEnd := 0 // stays 0 for a read that found nothing
+	for _, w := range all {
+		if w.f == "write" && w.label() == b.label() {
+			seenEnd = w.right
+		}
+	}
+	return slices.ContainsFunc(all, func(w bar) bool {
+		return w.f == "write" && w.key == b.key && seenEnd < w.left && w.right < b.left
+	})
+}
+
+// staleTitle replaces the word "read" in a stale read, so that the mark does not depend on colour.
+const staleTitle = "✗ read"
 
 // layOut returns the operations of a history. Each event lies to the right of the one before it, so two bars overlap
 // exactly if their operations do.
-func layOut(t *testing.T, history string) []bar {
+func layOut(t *testing.T, lines string) []bar {
 	var bars []bar
 	open := map[int]int{} // the index of each process's unfinished bar
 	x := margin + namesWidth
 
-	for line := range strings.Lines(history) {
+	for line := range strings.Lines(lines) {
 		var event struct {
 			Process      int
 			Type, F, Key string
@@ -139,8 +193,12 @@ func layOut(t *testing.T, history string) []bar {
 
 		require.Equal(t, "ok", event.Type, "only completed operations can be drawn")
 		b := &bars[open[event.Process]]
-		b.label = event.Key + "=" + string(event.Value)
-		x = max(x, b.left+charWidth*max(len(b.f), len(b.label))+gap)
+		b.key, b.value = event.Key, string(event.Value)
+		chars := max(len(b.f), len(b.label()))
+		if b.isStale(bars) {
+			chars = max(chars, utf8.RuneCountInString(staleTitle))
+		}
+		x = max(x, b.left+charWidth*chars+gap)
 		b.right = x
 		delete(open, event.Process)
 	}
@@ -169,16 +227,20 @@ func draw(bars []bar) string {
 	add(`<path d="M%d %dH%dm-7 -4l7 4l-7 4" fill="none" stroke="#59636e"/>`, margin+namesWidth, axis, end)
 
 	for _, b := range bars {
-		fill := "#ffffff"
-		if b.f == "write" {
-			fill = "#b6e3ff"
+		title, style := b.f, `fill="#ffffff" stroke="#59636e"`
+		switch {
+		case b.f == "write":
+			style = `fill="#b6e3ff" stroke="#59636e"`
+		case b.isStale(bars):
+			title, style = staleTitle, `fill="#ffebe9" stroke="#cf222e" stroke-width="3"`
 		}
+
 		center, y := (b.left+b.right)/2, middle(b.process)
-		add(`<rect x="%d" y="%d" width="%d" height="%d" rx="4" fill="%s" stroke="#59636e"/>`,
-			b.left, y-barHeight/2, b.right-b.left, barHeight, fill)
-		add(`<text x="%d" y="%d" text-anchor="middle">%s</text>`, center, y-3, b.f)
+		add(`<rect x="%d" y="%d" width="%d" height="%d" rx="4" %s/>`,
+			b.left, y-barHeight/2, b.right-b.left, barHeight, style)
+		add(`<text x="%d" y="%d" text-anchor="middle">%s</text>`, center, y-3, title)
 		add(`<text x="%d" y="%d" text-anchor="middle" font-weight="bold">%s</text>`,
-			center, y+12, html.EscapeString(b.label))
+			center, y+12, html.EscapeString(b.label()))
 	}
 	add(`</svg>`)
 	return svg.String()
