@@ -135,7 +135,6 @@ func (e explanation) tellNotStored(observer history.Op, v history.Value) *narrat
 // whyNotStored returns a clause about a value that no earlier request was to introduce, and the operations that it names.
 func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause string, named []history.Op) {
 	const unstored = ", which no operation had stored"
-	clause = unstored
 	for _, op := range e.ops {
 		switch {
 		case op.In.ReadOnly() || op.In.Value != v:
@@ -148,7 +147,18 @@ func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause 
 				op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"), observer.In.F.Noun()), []history.Op{op}
 		}
 	}
-	return clause, named
+	if clause != "" {
+		return clause, named
+	}
+
+	// Seeing a recent write next to the value helps the user to spot a near miss, such as a wrong digit.
+	for _, op := range slices.Backward(e.ops) {
+		requestsStore := op.In.Value != history.Absent && !op.In.ReadOnly() && !model.IsStep(op)
+		if requestsStore && op.Invoke < observer.Complete && op.ID != observer.ID {
+			return unstored + "; compare " + op.Request(), []history.Op{op}
+		}
+	}
+	return unstored, nil
 }
 
 // initialHint returns a remark that points the user to the --initial flag, because forgetting that flag is a

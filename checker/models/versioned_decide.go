@@ -140,8 +140,9 @@ func (r *revisions) assignCreators() (violation *model.Decision, applies bool) {
 			}
 			why, suspects := r.describeUncreated(v)
 			d := r.newViolation([]int{v.seen}, "%s", why)
+			d.Suspects = suspects
 			if stored[v.value] { // candidates exist, but other versions use them up or they began too late
-				d.Proof, d.Suspects = nil, suspects
+				d.Proof = nil
 			}
 			return &d, true
 		case r.ops[v.creator].In.F == history.CAS && r.ops[v.creator].In.Expect != before.value:

@@ -209,7 +209,10 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 		return model.Decision{}, false
 	}
 	if violation != nil {
-		return model.Decision{Why: violation.Why, Suspects: slices.Concat(violation.Proof, violation.Suspects)}, true
+		if violation.Suspects == nil {
+			violation.Suspects = violation.Proof
+		}
+		return model.Decision{Why: violation.Why, Suspects: violation.Suspects}, true
 	}
 	if _, _, found := findInversionWithEnds(r.ranked, r.ends); found {
 		return model.Decision{

@@ -82,6 +82,7 @@ var registerClauses = []clause{
 	{", which no operation had stored", func(c claim) bool {
 		return every(begunBy(c.subject(), c.requests(c.topic)), isLookup)
 	}},
+	{"compare {op}", func(c claim) bool { return !c.last().In.ReadOnly() }},
 	{" (objects begin empty, unless --initial gives them a value)", nil},
 	{"nobody else had stored {v}", func(c claim) bool { return len(begunBy(c.subject(), c.storers(c.v[0]))) == 0 }},
 	{", a value that only this compare-and-set was to store", func(c claim) bool {
