@@ -71,7 +71,7 @@ func (j *runJudge) check(
 	}
 	if t.surge() > 1 {
 		applied, _ := j.dir.Schedule(nemesis.Kinds()) // the run's own checks report an error
-		h.Evidence.Restarts = append(h.Evidence.Restarts, t.surgeSpans(applied)...)
+		h.Evidence.Bursts = t.surgeSpans(applied)
 	}
 
 	store := t.promiseChecker(h, j.workload.Property)

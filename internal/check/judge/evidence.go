@@ -37,6 +37,9 @@ type Evidence struct {
 	StartUp time.Duration
 	// Restarts holds the times in which a node was down although its fault had ended. Only Start and End are set.
 	Restarts []history.Span
+	// Bursts holds the times in which the tester's own bursts of requests ended. Their failures do not count, but unlike
+	// a restart they excuse no silence.
+	Bursts []history.Span
 
 	succeeded    int
 	transactions int
@@ -209,7 +212,7 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 	if model == specs.Log.ID && e.pollsTried && !e.delivered {
 		return "no poll returned an entry, so no loss could show", checker.MoreReads
 	}
-	if reason := e.service.describeThin(e.StartUp, e.faults, e.Restarts); reason != "" && !e.MayHardlyServe {
+	if reason := e.service.describeThin(e.StartUp, e.faults, e.Restarts, e.Bursts); reason != "" && !e.MayHardlyServe {
 		return reason, checker.MoreService
 	}
 	return "", ""

@@ -146,3 +146,20 @@ func TestASlowStartWeakensNoEvidence(t *testing.T) {
 		require.Equal(t, enough, reason == "", reason)
 	}
 }
+
+func TestABurstExcusesItsFailuresButNoSilence(t *testing.T) {
+	missing := func(ops []stretch, bursts ...history.Span) string {
+		evidence := Hold(historyOf(ops...)).Evidence
+		evidence.Bursts = bursts
+		reason, _ := evidence.Missing(specs.Register.ID)
+		return reason
+	}
+	burst := history.Span{Start: 10 * time.Second, End: 40 * time.Second}
+
+	flooded := []stretch{served(history.Read, 150, 0, 60), failed(history.Read, 5000, 10, 12)}
+	require.Contains(t, missing(flooded), "hardly served")
+	require.Empty(t, missing(flooded, burst))
+
+	silent := []stretch{served(history.Read, 2000, 0, 10), failed(history.Read, 900, 10, 40), served(history.Read, 9, 40, 41)}
+	require.Contains(t, missing(silent, burst), "none of 900 operations succeeded")
+}

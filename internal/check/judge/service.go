@@ -163,10 +163,10 @@ func isOftenUnclear(replies tally) bool {
 
 // describeThin says how the store hardly served, or returns "" if it served enough. Nodes that are starting
 // cannot be expected to serve.
-func (s *service) describeThin(start time.Duration, faults, restarts []history.Span) string {
+func (s *service) describeThin(start time.Duration, faults, restarts, bursts []history.Span) string {
 	all := s.requestsSince(start)
 	if all.served >= thinRequestsMin { // enough to judge the time between the restarts
-		all.unserved -= s.unservedDuring(restarts)
+		all.unserved -= s.unservedDuring(slices.Concat(restarts, bursts))
 	}
 	faults = slices.Concat(faults, restarts)
 	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
