@@ -43,13 +43,16 @@ type faultLook struct {
 	word  string
 }
 
+// restartKind is the fault that is over, with all its nodes back, by the time that it is confirmed.
+const restartKind = "restart"
+
 // faultLooks lists the kinds that are not drawn as [classOther] under their own names.
 var faultLooks = map[string]faultLook{
 	"kill":      {classDown, "killed"},
 	"power":     {classDown, "power cut"},
 	"terminate": {classDown, "terminated"},
 	"crash":     {classDown, "crashed"},
-	"restart":   {classDown, "restarted"},
+	restartKind: {classDown, "restarted"},
 	"replace":   {classDown, "replaced"},
 
 	"pause": {classPaused, "paused"},

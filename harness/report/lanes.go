@@ -36,7 +36,7 @@ type stripe struct {
 	// bounds holds the history's events for From, Seen, LastSeen and To. Unlike times, their positions never tie with
 	// those of an operation.
 	bounds [4]event
-	// endsWithCrash is set for a term as the leader that is known only by its beginning.
+	// endsWithCrash is set for a term as the leader that is known only by its beginning, and so cannot have survived one.
 	endsWithCrash bool
 }
 
@@ -55,17 +55,19 @@ func compareStripes(a, b stripe) int { return cmp.Compare(a.From, b.From) }
 
 // A lane holds the stripes of one node.
 type lane struct {
-	Name    string   `json:"name"`
-	Tracks  int      `json:"tracks"`
-	Stripes []stripe `json:"stripes"`
+	Name      string   `json:"name"`
+	ShortName string   `json:"shortName"` // for the margin of a drawing
+	Tracks    int      `json:"tracks"`
+	Stripes   []stripe `json:"stripes"`
 
 	node history.NodeID
 }
 
 const (
-	maxLanes   = 30   // a [cut] has one bit for each, and a script's bitwise operators take 31
-	maxTracks  = 4    // further stripes share the last track
-	maxStripes = 3000 // in the picture of the whole run
+	maxKnownNodes = 200
+	maxLanes      = 30   // of the whole run; a [cut] has one bit for each, and a script's bitwise operators take 31
+	maxTracks     = 8    // further stripes share the last track
+	maxStripes    = 3000 // in the picture of the whole run
 
 	// anyNodeLane names the lane of the faults whose nodes are unknown, as in the histories of other tools.
 	anyNodeLane = "cluster"
@@ -73,7 +75,7 @@ const (
 
 // nodeHistory is what happened to the nodes of a run.
 type nodeHistory struct {
-	nodes   []history.NodeID // those that have a lane, in their order
+	nodes   []history.NodeID // in the order of their lanes
 	omitted int              // the number of further nodes
 	stripes []stripe         // sorted by From; they have no tracks yet
 	// faultEnds holds, for each fault of the history, when it was over for all its nodes.
@@ -82,7 +84,7 @@ type nodeHistory struct {
 
 func newNodeHistory(r Report, c clock, answers *nodeAnswers) *nodeHistory {
 	h := &nodeHistory{nodes: listNodes(r, answers)}
-	h.omitted = max(len(h.nodes)-maxLanes, 0)
+	h.omitted = max(len(h.nodes)-maxKnownNodes, 0)
 	h.nodes = h.nodes[:len(h.nodes)-h.omitted]
 
 	for _, f := range r.History.Faults {
@@ -90,33 +92,36 @@ func newNodeHistory(r Report, c clock, answers *nodeAnswers) *nodeHistory {
 	}
 	if c.timed {
 		for _, d := range r.Downtimes {
-			h.addDowntime(d)
+			h.addDowntime(d, answers)
 		}
 	}
-	h.stripes = append(h.stripes, leaderStripes(r, c)...)
-
 	slices.SortStableFunc(h.stripes, compareStripes)
-	h.endAtCrashes()
+	h.endRestartsAtCrashes()
+
+	crashes := map[history.NodeID][]stripe{}
+	for _, s := range h.stripes {
+		if s.Class == classDown {
+			crashes[s.node] = append(crashes[s.node], s)
+		}
+	}
+	for _, s := range leaderStripes(r, c) {
+		h.stripes = append(h.stripes, s.interruptedBy(crashes[s.node])...)
+	}
+	slices.SortStableFunc(h.stripes, compareStripes)
 	return h
 }
 
-// endAtCrashes shortens the stripes that a node's next crash has ended: the wait for an earlier restart, and a term as
-// the leader whose end no poll has seen.
-func (h *nodeHistory) endAtCrashes() {
+// endRestartsAtCrashes ends the wait for a node's restart when the node crashes again.
+func (h *nodeHistory) endRestartsAtCrashes() {
 	nextCrash := map[history.NodeID]stripe{}
 	for i, s := range slices.Backward(h.stripes) {
-		crash, isFollowed := nextCrash[s.node]
-		switch {
-		case !isFollowed:
-		case s.Class == classDown && s.LastSeen <= crash.From && crash.From < s.To:
-			h.stripes[i].setBounds([4]event{s.bounds[0], s.bounds[1], s.bounds[2], crash.bounds[0]})
-		case s.endsWithCrash && crash.Seen < s.To:
-			h.stripes[i].setBounds([4]event{s.bounds[0], s.bounds[1], crash.bounds[0], crash.bounds[1]})
+		if s.Class != classDown {
+			continue
 		}
-
-		if s.Class == classDown {
-			nextCrash[s.node] = s
+		if next, ok := nextCrash[s.node]; ok && s.LastSeen <= next.From && next.From < s.To {
+			h.stripes[i].setBounds([4]event{s.bounds[0], s.bounds[1], s.bounds[2], next.bounds[0]})
 		}
+		nextCrash[s.node] = s
 	}
 }
 
@@ -155,7 +160,7 @@ func nodesIn(list history.Value) (nodes []history.NodeID) {
 
 // addFault adds a stripe for each node that f hits. A partition hits its smaller side.
 func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeAnswers) {
-	targets := slices.DeleteFunc(slices.Clone(h.nodes), func(n history.NodeID) bool { return !violation.Hits(f, n) })
+	targets := slices.DeleteFunc(slices.Clone(h.nodes), func(n history.NodeID) bool { return !violation.SurelyHits(f, n) })
 	if len(targets) == 0 {
 		targets = []history.NodeID{""}
 	}
@@ -163,20 +168,29 @@ func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeA
 	from, to := c.span(f)
 	confirmed, _ := c.span(f.Certain())
 	healed := event{f.To, to}
-	look, text := r.lookOf(f.Kind), clip(cmp.Or(f.Text, f.Kind), nameRunes)
+	recorded := [4]event{{f.From, from}, {f.Certain().From, min(confirmed, to)}, healed, healed}
+	text := clip(cmp.Or(f.Text, f.Kind), nameRunes)
 
 	latest := to
 	for _, n := range targets {
-		end := healed
-		if look.class == classDown {
-			back := max(answers.downUntil(n, confirmed), r.Restarted[f.From].Microseconds())
-			if back > to {
-				end = eventAt(back)
+		look, bounds := r.lookOf(f.Kind), recorded
+		switch {
+		case look.class != classDown:
+		case f.Kind != restartKind:
+			bounds = crashBounds(n, bounds, answers)
+			if back := r.Restarted[f.From].Microseconds(); back > bounds[3].us {
+				bounds[3] = eventAt(back)
 			}
+		case len(answers.pollsOf(n)) > 0:
+			// A restart may take its nodes in turn. The history does not say when, but each then misses its polls.
+			begin, end := answers.longestSilence(n, from, max(answers.downUntil(n, confirmed), to))
+			bounds = [4]event{eventAt(begin), eventAt(begin), eventAt(end), eventAt(end)}
+		default:
+			look.class = classOther
 		}
-		latest = max(latest, end.us)
+		latest = max(latest, bounds[3].us)
 
-		s := newStripe(n, look.class, [4]event{{f.From, from}, {f.Certain().From, min(confirmed, to)}, healed, end})
+		s := newStripe(n, look.class, bounds)
 		s.Text, s.Labels = text, []string{look.word}
 
 		// For a stopped node, the lane and the word say it all. Other faults have details, such as a partition's sides.
@@ -188,8 +202,20 @@ func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeA
 	h.faultEnds = append(h.faultEnds, latest)
 }
 
+// crashBounds fits the recorded bounds of a crash to node n: it was down from its last answer to its next.
+func crashBounds(n history.NodeID, bounds [4]event, answers *nodeAnswers) [4]event {
+	confirmed := bounds[1].us
+	if up := answers.lastUp(n, confirmed); up > bounds[0].us {
+		bounds[0] = eventAt(up)
+	}
+	if back := answers.downUntil(n, confirmed); back > bounds[3].us {
+		bounds[3] = eventAt(back)
+	}
+	return bounds
+}
+
 // addDowntime adds a stripe for a node that was down by itself. A slow restart has one already, from its fault.
-func (h *nodeHistory) addDowntime(d NodePeriod) {
+func (h *nodeHistory) addDowntime(d NodePeriod, answers *nodeAnswers) {
 	from, to := eventAt(d.From.Microseconds()), eventAt(d.To.Microseconds())
 	isRestart := slices.ContainsFunc(h.stripes, func(s stripe) bool {
 		return s.node == d.Node && s.Class == classDown && s.From <= from.us && from.us <= s.To
@@ -198,7 +224,9 @@ func (h *nodeHistory) addDowntime(d NodePeriod) {
 		return
 	}
 
-	s := newStripe(d.Node, classDown, [4]event{from, from, to, to})
+	// An exit is noticed only some time later.
+	up := eventAt(cmp.Or(answers.lastUp(d.Node, from.us), from.us))
+	s := newStripe(d.Node, classDown, [4]event{up, from, to, to})
 	s.Text, s.Labels = "down: it had exited, or was still starting", []string{"down"}
 	h.stripes = append(h.stripes, s)
 }
@@ -209,8 +237,14 @@ func (h *nodeHistory) addDowntime(d NodePeriod) {
 // Leaders have the top track. If sharesTopTrack is set, faults may use it too while the node does not lead.
 func arrangeLanes(nodes []history.NodeID, stripes []stripe, sharesTopTrack bool) []lane {
 	var lanes []lane
+	prefix := needlessPrefix(nodes)
 	for _, n := range append(slices.Clone(nodes), "") {
 		l := lane{Name: cmp.Or(clip(string(n), nameRunes), anyNodeLane), node: n}
+		l.ShortName = clip(l.Name, shortNameRunes)
+		if rest, ok := strings.CutPrefix(string(n), prefix); ok && prefix != "" {
+			l.ShortName = clip("…"+rest, shortNameRunes)
+		}
+
 		for _, s := range stripes {
 			if s.node == n && s.Class == classLeader {
 				l.place(s, 0)
@@ -227,6 +261,25 @@ func arrangeLanes(nodes []history.NodeID, stripes []stripe, sharesTopTrack bool)
 		}
 	}
 	return lanes
+}
+
+// shortNameRunes is how much of a node's name fits beside its lane.
+const shortNameRunes = 14
+
+// needlessPrefix returns the words with which all the names begin, if the names are too long to be told apart with them.
+func needlessPrefix(nodes []history.NodeID) string {
+	isLong := func(n history.NodeID) bool { return len(n) > shortNameRunes }
+	if len(nodes) < 2 || !slices.ContainsFunc(nodes, isLong) {
+		return ""
+	}
+
+	prefix := string(nodes[0])
+	for _, n := range nodes {
+		for !strings.HasPrefix(string(n), prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+	}
+	return prefix[:strings.LastIndexAny(prefix, "-_./: ")+1]
 }
 
 func (l *lane) place(s stripe, track int) {
@@ -267,20 +320,20 @@ type cut struct {
 	Unheard []uint32 `json:"unheard"`
 }
 
-// cuts returns a cut for each partition whose links the history records.
-func (h *nodeHistory) cuts(r Report, c clock) (all []cut) {
+// cutsAmong returns a cut for each partition whose links the history records. There must be at most maxLanes nodes.
+func cutsAmong(nodes []history.NodeID, r Report, c clock) (all []cut) {
 	for _, f := range r.History.Faults {
 		if r.lookOf(f.Kind).class != classCut || f.Links == history.Absent || len(all) == maxFaults {
 			continue
 		}
 
-		unheard := make([]uint32, len(h.nodes))
+		unheard := make([]uint32, len(nodes))
 		for link := range f.Links.Elements() {
 			ends := nodesIn(link)
 			if len(ends) != 2 {
 				continue
 			}
-			sender, receiver := slices.Index(h.nodes, ends[0]), slices.Index(h.nodes, ends[1])
+			sender, receiver := slices.Index(nodes, ends[0]), slices.Index(nodes, ends[1])
 			if sender >= 0 && receiver >= 0 {
 				unheard[receiver] |= 1 << sender
 			}

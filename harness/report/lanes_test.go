@@ -88,14 +88,43 @@ func TestACrashEndsATermAndTheWaitForAnEarlierRestart(t *testing.T) {
 	require.Equal(t, "7 0-2, killed 2-5, power cut 5-8", lanesOf(r)["n1"])
 
 	r.History.Leaders[0].Term = 0
-	require.Contains(t, lanesOf(r)["n1"], "leader 0-20", "a fixed primary")
+	require.Contains(t, lanesOf(r)["n1"], "leader 0-2, leader 8-20", "a fixed primary")
+}
+
+func TestARollingRestartTakesDownOneNodeAtATime(t *testing.T) {
+	restart := aimed("restart", `["n1","n2","unpolled"]`, 2, 8)
+	r := runOf([]history.Span{restart}, answer("unpolled", history.OK, 1, 1))
+	r.History.Faults[0].Seen, r.History.Faults[0].SeenAt = r.History.Faults[0].To, seconds(8)
+	for node, times := range map[history.NodeID][]float64{"n1": {1, 2, 5, 6, 7, 8}, "n2": {1, 2, 3, 4, 5, 8}} {
+		for _, at := range times {
+			r.AnsweredPolls = append(r.AnsweredPolls, NodePeriod{node, seconds(at), seconds(at)})
+		}
+	}
+
+	require.Equal(t, map[string]string{"n1": "restarted 2-5", "n2": "restarted 5-8", "unpolled": "restarted 2-8"}, lanesOf(r))
+	require.Equal(t, classOther, newPage(r).data.Lanes[2].Stripes[0].Class, "it may have been up for most of that time")
+}
+
+func TestAFaultWhoseTextLeavesItsTargetsOpenGoesToNoNode(t *testing.T) {
+	r := runOf(
+		[]history.Span{
+			fault("partition", `[:isolated {"n1" #{"n2"}, "n2" #{"n1"}}]`, 1, 2), fault("kill", `{"n1" :killed, "n…`, 3, 4),
+		},
+		answer("n1", history.OK, 1, 1), answer("n2", history.OK, 1, 1),
+	)
+	require.Equal(t, map[string]string{"n1": "", "n2": "", "cluster": "cut off 1-2, killed 3-4"}, lanesOf(r))
+}
+
+func TestLongNamesKeepWhatTellsThemApart(t *testing.T) {
+	lanes := arrangeLanes([]history.NodeID{"cassandra-datacenter-a1", "cassandra-datacenter-a2"}, nil, true)
+	require.Equal(t, []string{"…a1", "…a2"}, []string{lanes[0].ShortName, lanes[1].ShortName})
 }
 
 func TestANodeThatExitsByItselfIsDown(t *testing.T) {
 	r := runOf([]history.Span{aimed("kill", `["n1"]`, 2, 3)}, answer("n1", history.OK, 5, 6))
-	r.AnsweredPolls = []NodePeriod{{"n1", 0, 0}}
+	r.AnsweredPolls = []NodePeriod{{"n1", seconds(9.5), seconds(9.5)}}
 	r.Downtimes = []NodePeriod{{"n1", seconds(3), seconds(6.2)}, {"n1", seconds(10), seconds(12)}}
-	require.Equal(t, "killed 2-6, down 10-12", lanesOf(r)["n1"], "the slow restart is drawn once")
+	require.Equal(t, "killed 2-6, down 9.5-12", lanesOf(r)["n1"], "the slow restart is drawn once")
 }
 
 func TestStripesOfOneTrackNeverOverlap(t *testing.T) {
@@ -199,13 +228,13 @@ func TestAFaultKeepsItsOrderAmongOperationsOfTheSameTime(t *testing.T) {
 
 func TestAViolationInALargeClusterDrawsTheNodesThatMatter(t *testing.T) {
 	r := staleRead()
-	for i := 6; i <= 25; i++ {
-		r.Nodes = append(r.Nodes, history.NodeID(fmt.Sprint("n", i)))
+	for i := 6; i <= 40; i++ {
+		r.Nodes = slices.Insert(r.Nodes, 0, history.NodeID(fmt.Sprint("n", i)))
 	}
 	view := viewsOf(r).View
 	require.LessOrEqual(t, len(view.Lanes), maxViewLanes)
 	require.True(t, slices.ContainsFunc(view.Lanes, func(l viewLane) bool { return l.Name == "n3" }))
-	require.Contains(t, view.Omitted, fmt.Sprintf("leaves out %d other nodes", 25-len(view.Lanes)))
+	require.Contains(t, view.Omitted, fmt.Sprintf("leaves out %d other nodes", 40-len(view.Lanes)))
 }
 
 func TestAViolationWithoutOperationsShowsTheLanesUpToIt(t *testing.T) {

@@ -58,3 +58,24 @@ func leaderStripe(node history.NodeID, term uint64, bounds [4]event) stripe {
 	s.Text = s.Labels[0]
 	return s
 }
+
+// interruptedBy returns the parts of a leader's stripe in which its node was not down. crashes must be sorted.
+func (s stripe) interruptedBy(crashes []stripe) (parts []stripe) {
+	for _, crash := range crashes {
+		if crash.From < s.Seen || crash.Seen >= s.LastSeen {
+			continue
+		}
+		if s.From < crash.From {
+			before := s
+			before.setBounds([4]event{s.bounds[0], s.bounds[1], crash.bounds[0], crash.bounds[1]})
+			parts = append(parts, before)
+		}
+
+		// A fixed primary leads again once it is back.
+		if s.endsWithCrash || crash.To >= s.LastSeen {
+			return parts
+		}
+		s.setBounds([4]event{crash.bounds[3], crash.bounds[3], s.bounds[2], s.bounds[3]})
+	}
+	return append(parts, s)
+}

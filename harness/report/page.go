@@ -333,13 +333,14 @@ func (p *page) addLanes(r Report, nodes *nodeHistory) {
 			"Faults and leaders from "+p.clock.stamp(stripes[maxStripes].From, 3)+" on are not drawn.")
 		stripes = stripes[:maxStripes]
 	}
-	if nodes.omitted > 0 {
-		p.LaneNotes = append(p.LaneNotes, truncationNote(maxLanes+nodes.omitted, maxLanes, "node"))
+	drawn := nodes.nodes[:min(len(nodes.nodes), maxLanes)]
+	if note := truncationNote(len(nodes.nodes)+nodes.omitted, maxLanes, "node"); note != "" {
+		p.LaneNotes = append(p.LaneNotes, note)
 	}
 
 	// Among the faults of a whole run, the leaders are easier to follow on a track of their own.
 	hasLeaders := slices.ContainsFunc(stripes, func(s stripe) bool { return s.Class == classLeader })
-	p.data.Lanes, p.data.Cuts = arrangeLanes(nodes.nodes, stripes, !hasLeaders), nodes.cuts(r, p.clock)
+	p.data.Lanes, p.data.Cuts = arrangeLanes(drawn, stripes, !hasLeaders), cutsAmong(drawn, r, p.clock)
 	p.HasLanes, p.LaneLegend = len(p.data.Lanes) > 0, stylesOf(stripes)
 }
 

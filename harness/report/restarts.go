@@ -20,7 +20,7 @@ type nodeAnswers struct {
 // nodeRecord holds the signs of life of one node, in microseconds.
 type nodeRecord struct {
 	earliest map[int]int64 // the earliest answer, by the period of its request
-	isPolled bool
+	polls    []int64       // when each answered poll was sent, ascending
 	// failures holds the ends of the requests that got no answer. It is kept only for a node that is not polled.
 	failures []int64
 }
@@ -40,9 +40,12 @@ func newNodeAnswers(r Report, c clock) *nodeAnswers {
 	if c.timed {
 		for _, poll := range r.AnsweredPolls {
 			node := a.of(poll.Node)
-			node.isPolled = true
+			node.polls = append(node.polls, poll.From.Microseconds())
 			node.addAnswer(a.periodAt(poll.From.Microseconds()), poll.To.Microseconds())
 		}
+	}
+	for _, node := range a.nodes {
+		slices.Sort(node.polls)
 	}
 	return a
 }
@@ -58,7 +61,7 @@ func (a *nodeAnswers) add(op *history.Op) {
 	switch {
 	case wasServed(op) || op.ErrKind == history.NotLeader:
 		node.addAnswer(a.periodAt(asked), ended)
-	case op.Outcome != history.OK && !node.isPolled:
+	case op.Outcome != history.OK && len(node.polls) == 0:
 		node.failures = append(node.failures, ended)
 	}
 }
@@ -105,7 +108,7 @@ func (a *nodeAnswers) downUntil(n history.NodeID, confirmed int64) int64 {
 			break
 		}
 	}
-	if node.isPolled {
+	if len(node.polls) > 0 {
 		return back
 	}
 
@@ -117,4 +120,37 @@ func (a *nodeAnswers) downUntil(n history.NodeID, confirmed int64) int64 {
 		}
 	}
 	return lastFailure
+}
+
+// pollsOf returns when node n was known to be up, in ascending order. It is empty if n is not polled.
+func (a *nodeAnswers) pollsOf(n history.NodeID) []int64 {
+	if node := a.nodes[n]; node != nil {
+		return node.polls
+	}
+	return nil
+}
+
+// lastUp returns when node n answered its last poll before the given time, or 0.
+func (a *nodeAnswers) lastUp(n history.NodeID, before int64) int64 {
+	polls := a.pollsOf(n)
+	if i, _ := slices.BinarySearch(polls, before); i > 0 {
+		return polls[i-1]
+	}
+	return 0
+}
+
+// longestSilence returns the longest stretch of [from, to] in which node n answered no poll.
+func (a *nodeAnswers) longestSilence(n history.NodeID, from, to int64) (begin, end int64) {
+	polls := a.pollsOf(n)
+	first, _ := slices.BinarySearch(polls, from)
+	last, _ := slices.BinarySearch(polls, to)
+
+	previous := from
+	for _, next := range append(slices.Clone(polls[first:last]), to) {
+		if next-previous >= end-begin {
+			begin, end = previous, next
+		}
+		previous = next
+	}
+	return begin, end
 }

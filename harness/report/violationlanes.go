@@ -86,7 +86,7 @@ func (v *viewBuilder) drawLanes() {
 
 	for _, l := range lanes {
 		drawn := viewLane{
-			Name: clip(l.Name, 16), Y: v.End, H: float64(max(l.Tracks, 1))*trackHeight + servedHeight,
+			Name: l.ShortName, Y: v.End, H: float64(max(l.Tracks, 1))*trackHeight + servedHeight,
 			IsInvolved: v.isInvolved(l.node), Summary: summarize(l),
 		}
 		for _, s := range l.Stripes {

@@ -22,7 +22,7 @@ function paintLanes(ctx, plot) {
   for (const lane of lanes) {
     ctx.fillStyle = colours.lane;
     ctx.fillRect(plot.left, lane.top, plot.right - plot.left, lane.height);
-    plot.text(fitted(lane.name, plot.left - 6, 7.5), 0, lane.top + lane.height / 2, { font: "13px", weight: "600", colour: "ink" });
+    plot.text(fitted(lane.shortName, plot.left - 6, 7.5), 0, lane.top + lane.height / 2, { font: "13px", weight: "600", colour: "ink" });
   }
   plot.grid(bottom, true, "line");
 
@@ -50,7 +50,7 @@ function paintStripe(ctx, plot, lane, s) {
   ctx.strokeStyle = colours[s.class + "-line"];
 
   // The uncertain ends are pale, unless the stripe is too narrow to show them.
-  ctx.globalAlpha = w > NARROWEST ? Number(colours.pale) : 1;
+  ctx.globalAlpha = w > NARROWEST ? Number(colours[s.class === "fault-down" ? "pale-down" : "pale"]) : 1;
   ctx.fillRect(x, y, w, h);
   ctx.strokeRect(x + 0.5, y + 0.5, w - 1, h - 1);
   ctx.globalAlpha = 1;

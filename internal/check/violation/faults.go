@@ -91,6 +91,14 @@ func Hits(fault history.Span, node history.NodeID) bool {
 	return hits
 }
 
+// SurelyHits is like [Hits], but is false unless the history tells all of the fault's targets apart from the other
+// nodes. A description that is truncated does not, nor does another tool's list of a partition's sides.
+func SurelyHits(fault history.Span, node history.NodeID) bool {
+	hits, hasTargets := targets(fault, node)
+	hasUnknownSides := fault.Targets == history.Absent && fault.Kind == "partition" && !namesSides(fault.Text)
+	return hits && hasTargets && !hasUnknownSides
+}
+
 func targets(fault history.Span, node history.NodeID) (hits, hasTargets bool) {
 	if fault.Targets == history.Absent {
 		return readTargets(fault, node)

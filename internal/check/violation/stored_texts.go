@@ -62,6 +62,12 @@ func PlainCrash(text string) string {
 var twoSides = regexp.MustCompile(
 	`^(?:partition: )?(?:ring, )?(.+?) (?:cut off from|no longer hears?) (.+?)(?:, but for a bridge)?(?: \(only .*\))?$`)
 
+// namesSides reports whether [smallerSides] understands the description of a partition.
+func namesSides(text string) bool {
+	firstClause, _, _ := strings.Cut(text, "; ")
+	return twoSides.MatchString(firstClause)
+}
+
 // smallerSides rewrites the description of a partition so that it names only the smaller side. For example,
 // "n3 cut off from n1, n2" becomes "n3". The larger side keeps working, so its nodes do not count as targets
 // of the fault.
