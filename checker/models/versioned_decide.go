@@ -256,7 +256,9 @@ func (r *revisions) newViolation(positions []int, why string, args ...any) model
 	}) {
 		proof = nil
 	}
-	return violationf(proof, why, args...)
+	d := violationf(proof, why, args...)
+	d.Suspects = positions
+	return d
 }
 
 // withInitialRevision chooses a revision for the register's initial value. That value is written by ops[0], a

@@ -209,9 +209,6 @@ func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
 		return model.Decision{}, false
 	}
 	if violation != nil {
-		if violation.Suspects == nil {
-			violation.Suspects = violation.Proof
-		}
 		return model.Decision{Why: violation.Why, Suspects: violation.Suspects}, true
 	}
 	if _, _, found := findInversionWithEnds(r.ranked, r.ends); found {
