@@ -80,7 +80,7 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	}
 	if len(evidence.Parts) > 0 {
 		evidence.Sentences = append(evidence.Sentences, fmt.Sprintf(
-			"Only operations on %s are shown: they prove the violation.", textfmt.Enumerate(evidence.Parts)))
+			"Only operations on %s are shown, and their results may omit everything else.", textfmt.Enumerate(evidence.Parts)))
 	}
 	inForce, nodes := h.During(from, culprit.Complete), violation.Nodes(evidence)
 	evidence.Faults = violation.Touching(inForce, nodes)

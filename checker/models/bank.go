@@ -357,7 +357,7 @@ func (Bank) narrate(ops, essential []history.Op, _ history.Op) *narrative {
 		if fromRead {
 			source = fmt.Sprintf("%s's read%s found", clientName(reads[0]), reads[0].On())
 		}
-		change := fmt.Sprintf("%d were lost", was-is)
+		change := fmt.Sprintf("%d went missing", was-is)
 		if is > was {
 			change = fmt.Sprintf("%d came from nowhere", is-was)
 		}

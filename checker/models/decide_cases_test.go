@@ -59,7 +59,7 @@ func TestDecideReturnsProof(t *testing.T) {
 			[]int{0, 1, 2}, nil, "1 was enqueued before 2 but not dequeued before it"},
 		{"one lost dequeue cannot have taken two elements", models.FIFOQueue{},
 			[]history.Op{during(0, 1, enqueue("1")), during(2, 3, enqueue("2")), during(4, 5, enqueue("3")), lost(6, dequeue("")), during(7, 8, dequeue("3"))},
-			[]int{0, 1, 2, 3, 4}, nil, "2 was enqueued before 3 but not dequeued before it"},
+			[]int{0, 1, 2, 3, 4}, nil, "3 left the queue, but not all the elements that had entered before it can have left by then"},
 		{"a queue is found empty between two elements that overlap", models.UnorderedQueue{},
 			[]history.Op{during(0, 1, enqueue("1")), during(2, 9, dequeue("")), during(3, 4, enqueue("2")), during(5, 6, dequeue("1")), during(10, 11, dequeue("2"))},
 			[]int{0, 1, 2, 3, 4}, nil, "a dequeue returned nothing, but the queue was never empty while it ran"},
@@ -92,7 +92,8 @@ func TestDecideReturnsProof(t *testing.T) {
 			d, applies := c.decider.Decide(c.ops)
 			require.True(t, applies)
 			require.Subset(t, d.Proof, d.Essential)
-			d.Essential = nil
+			require.Subset(t, d.Proof, d.Suspects)
+			d.Essential, d.Suspects = nil, nil
 			require.Equal(t, model.Decision{Proof: c.proof, Parts: c.parts, Why: c.why}, d)
 		})
 	}

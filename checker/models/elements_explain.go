@@ -217,14 +217,14 @@ func explainDuplicate(ops, essential []history.Op, put string) *narrative {
 		case added == 0:
 			return cmp.Or(tellDenied(claim, ops, last, v), tell(fmt.Sprintf("%s, which nobody had %s", claim, put)))
 		case len(essential) == 1:
-			return tell(fmt.Sprintf("%s %s, but it was %s %s",
+			return tell(fmt.Sprintf("%s %s, but it had been %s %s by then",
 				claim, timesInWords(returned), put, timesInWords(added)))
 		default:
 			times := timesInWords(returned) + ", to " + listClients(essential)
 			if allFromClient(clientName(last), essential) {
 				times = "to " + clientName(last) + " " + timesInWords(returned)
 			}
-			return tell(fmt.Sprintf("%s was returned %s, but it was %s %s", v, times, put, timesInWords(added)))
+			return tell(fmt.Sprintf("%s was returned %s, but it had been %s %s by then", v, times, put, timesInWords(added)))
 		}
 	}
 	return nil

@@ -54,15 +54,15 @@ func TestEachModelExplainsViolations(t *testing.T) {
 		{"a text whose pieces changed places", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;1;"`),
 			[]string{`Process 3's read of k1 on n3 returned "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
 		{"a list whose elements changed places", specs.List, line("1", "append", "k1", "1", "1") + line("2", "append", "k1", "2", "2") + line("3", "read", "k1", "null", "[2,1]"),
-			[]string{"Process 3's read of k1 on n3 returned 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2.", "Only operations on 1 and 2 are shown: they prove the violation."}},
+			[]string{"Process 3's read of k1 on n3 returned 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2.", "Only operations on 1 and 2 are shown, and their results may omit everything else."}},
 		{"a bank that loses money", specs.Bank, line("1", "read", "k1", "null", `{"a":60,"b":40}`) + line("2", "read", "k1", "null", `{"a":60,"b":30}`),
-			[]string{`Process 2's read on n2 found {"a":60,"b":30}, which makes 90, but process 1's read on n1 found 100: 10 were lost.`}},
+			[]string{`Process 2's read on n2 found {"a":60,"b":30}, which makes 90, but process 1's read on n1 found 100: 10 went missing.`}},
 		{"a name that is given twice", specs.IDs, line("1", "generate", "k1", "null", "7") + line("2", "generate", "k1", "null", "8") + line("3", "generate", "k1", "null", "7"),
 			[]string{"Name 7 was given twice: to process 1 on n1 and to process 3 on n3."}},
 		{"a queue that delivers twice", specs.FIFOQueue, line("1", "enqueue", "k1", "7", "7") + line("2", "dequeue", "k1", "null", "7") + line("3", "dequeue", "k1", "null", "7"),
-			[]string{"7 was returned twice, to processes 2 and 3, but it was enqueued only once."}},
+			[]string{"7 was returned twice, to processes 2 and 3, but it had been enqueued only once by then."}},
 		{"a set that lost an element", specs.Set, line("1", "add", "k1", "7", "7") + line("2", "add", "k1", "8", "8") + line("3", "read", "k1", "null", "[8]"),
-			[]string{"Process 3's read on n3 lacks 7, which process 1 had added on n1 1.5 ms before the read began.", "Only operations on 7 and 8 are shown: they prove the violation."}},
+			[]string{"Process 3's read on n3 lacks 7, which process 1 had added on n1 1.5 ms before the read began.", "Only operations on 7 and 8 are shown, and their results may omit everything else."}},
 	} {
 		t.Run(c.name, func(t *testing.T) { require.Equal(t, c.want, explainLines(t, c.spec, c.lines)) })
 	}
@@ -143,4 +143,72 @@ func TestAWatchThatReturnsAFailedWriteNamesIt(t *testing.T) {
 `
 	require.Contains(t, explainLines(t, specs.WatchedRegister, lines)[0],
 		"returned 7 at revision 3, so process 1's write of 7 took effect although it was reported as failed")
+}
+
+// timedOut returns the two history lines of an operation of unknown outcome.
+func timedOut(process, f, key, asked string) string {
+	return strings.Replace(line(process, f, key, asked, asked), `"ok"`, `"info"`, 1)
+}
+
+// answered is like line, but the ok has one more field, such as `"revision":4`.
+func answered(process, f, asked, told, field string) string {
+	return strings.Replace(line(process, f, "k1", asked, told), `"ok",`, `"ok",`+field+",", 1)
+}
+
+func TestSentencesAreTrueOfTheWholeHistory(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		spec  specs.Spec
+		lines string
+		want  string
+	}{
+		{"a value that is stored again after a lost update", specs.Register,
+			line("1", "write", "k1", "1", "1") + line("2", "cas", "k1", "[1,2]", "[1,2]") +
+				line("3", "cas", "k1", "[1,3]", "[1,3]") + line("4", "write", "k1", "1", "1"),
+			"1 had been stored only once by then"},
+		{"an element that is enqueued again after a duplicate", specs.FIFOQueue,
+			line("1", "enqueue", "k1", "1", "1") + line("2", "dequeue", "k1", "null", "1") +
+				line("3", "dequeue", "k1", "null", "1") + line("4", "enqueue", "k1", "1", "1"),
+			"it had been enqueued only once by then"},
+		{"a later write with an earlier revision", specs.VersionedRegister,
+			answered("1", "write", "1", "1", `"revision":4`) + timedOut("2", "write", "k1", "2") +
+				answered("3", "read", "null", "2", `"revision":3`),
+			"returned 2, of revision 3, although process 1's write of 1 on n1 was acknowledged at revision 4"},
+		{"a result that is cut down", specs.Set,
+			line("1", "add", "k1", "7", "7") + line("2", "read", "k1", "null", "[7]") + line("3", "read", "k1", "null", "[]"),
+			"their results may omit everything else"},
+		{"two appends at one offset", specs.Log,
+			answered("1", "append", "1", "1", `"result":0`) + answered("2", "append", "2", "2", `"result":0`),
+			"Offset 0 was given twice: to process 1's append of 1 on n1 and to process 2's append of 2 on n2."},
+		{"an entry at two offsets", specs.Log,
+			answered("1", "append", "1", "1", `"result":0`) + timedOut("2", "append", "k1", "2") +
+				answered("3", "poll", "1", "1", `"result":[1]`),
+			"process 1 on n1 put 1 at offset 0, and process 3 on n3 found 1 at offset 1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			require.Contains(t, strings.ToLower(strings.Join(explainLines(t, c.spec, c.lines), " ")), strings.ToLower(c.want))
+		})
+	}
+}
+
+func TestAnOvertakenElementIsNotNamedIfALostDequeueMayHaveTakenIt(t *testing.T) {
+	const older = 9
+	var lines string
+	for i := 1; i <= older+1; i++ {
+		n := strconv.Itoa(i)
+		lines += line(n, "enqueue", "k1", n, n)
+	}
+	for i := 1; i < older; i++ {
+		lines += timedOut(strconv.Itoa(20+i), "dequeue", "k1", "null")
+	}
+	lines += line("30", "dequeue", "k1", "null", "10")
+
+	h, err := history.Decode(strings.NewReader(lines))
+	require.NoError(t, err)
+	core := checker.CoreOf(specs.FIFOQueue.Property.Check(t.Context(), h, checker.Limits{}).Evidence)
+	require.Equal(t, []string{
+		"10 left the queue, but not all the elements that had entered before it can have left by then.",
+		"This is the last operation of the proof: process 30's dequeue on n30 returned 10.",
+	}, core.Sentences)
+	require.Contains(t, core.Named, h.Ops[older], "the enqueue of 10")
 }

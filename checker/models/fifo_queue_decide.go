@@ -2,6 +2,7 @@ package models
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"senkei/checker/model"
@@ -115,5 +116,16 @@ func refuteOvertaking(ops []history.Op, elements []queueElement, first, second q
 			values = append(values, ops[e.enqueue].In.Value)
 		}
 	}
-	return violationForElements(ops, values, nil, "%s was %s before %s but not dequeued before it", a, arrivalWord, b)
+	d := violationForElements(ops, values, nil, "%s was %s before %s but not dequeued before it", a, arrivalWord, b)
+	d.Suspects = []int{first.enqueue, second.enqueue}
+
+	// The history does not show which of those elements a dequeue of unknown outcome has left behind.
+	if slices.ContainsFunc(d.Proof, func(i int) bool { return !isInsertion(ops[i]) && !isAcked(ops[i]) }) {
+		d.Why = fmt.Sprintf("%s left the queue, but not all the elements that had entered before it can have left by then", b)
+		d.Suspects = []int{second.enqueue}
+	}
+	if second.dequeue != noIndex {
+		d.Suspects = append(d.Suspects, second.dequeue)
+	}
+	return d
 }

@@ -57,6 +57,7 @@ func explainSkip(appended, poll history.Op, v history.Value) *narrative {
 // It returns nil unless the violation is of one of these kinds:
 //
 //   - Two different entries were seen at the same offset.
+//   - One entry was seen at two offsets.
 //   - An append got an offset that is malformed, negative, or beyond the end of the log.
 //   - Two appends got the same offset.
 //   - An append got a lower offset than an earlier append.
@@ -69,6 +70,10 @@ func explainOffsets(ops, essential []history.Op) *narrative {
 		return nil
 	}
 	first := essential[0]
+	if allHaveFunc(essential, history.Append) {
+		return explainAppendOffsets(first, last)
+	}
+
 	at, found := entriesOf(first), entriesOf(last)
 	for _, offset := range slices.Sorted(maps.Keys(found)) {
 		v := found[offset]
@@ -79,14 +84,51 @@ func explainOffsets(ops, essential []history.Op) *narrative {
 			if told := explainSkip(last, first, other); told != nil {
 				return told
 			}
-			return tell(fmt.Sprintf("offset %d holds two entries: %s%s found %s there, and %s%s found %s",
-				offset,
-				clientName(first), first.On(), other, clientName(last), last.On(), v))
+			return tell(fmt.Sprintf("offset %d holds two entries: %s there, and %s",
+				offset, describeEntry(first, other), describeEntry(last, v)))
 		}
 	}
+	return explainMovedEntry(ops, first, last)
+}
+
+// describeEntry returns a clause that says that op appended or polled v, such as "process 1 on n2 found 5".
+func describeEntry(op history.Op, v history.Value) string {
+	verb := "found"
+	if op.In.F == history.Append {
+		verb = "put"
+	}
+	return fmt.Sprintf("%s%s %s %s", clientName(op), op.On(), verb, v)
+}
+
+// explainMovedEntry explains two operations that show an entry at different offsets, although it had only one append.
+func explainMovedEntry(ops []history.Op, first, last history.Op) *narrative {
+	appends := map[history.Value]int{}
+	for _, op := range ops {
+		if op.In.F == history.Append && op.Outcome != history.Failed && op.Invoke < max(first.Complete, last.Complete) {
+			appends[op.In.Value]++
+		}
+	}
+
+	at, found := entriesOf(first), entriesOf(last)
+	offsetOf := map[history.Value]int64{}
+	for _, offset := range slices.Sorted(maps.Keys(at)) {
+		offsetOf[at[offset]] = offset
+	}
+	for _, offset := range slices.Sorted(maps.Keys(found)) {
+		v := found[offset]
+		if other, known := offsetOf[v]; known && other != offset && appends[v] == 1 {
+			return tell(fmt.Sprintf("%s at offset %d, and %s at offset %d, but it had been appended only once by then",
+				describeEntry(first, v), other, describeEntry(last, v), offset))
+		}
+	}
+	return nil
+}
+
+// explainAppendOffsets explains two appends that got the same offset, or offsets in the wrong order.
+func explainAppendOffsets(first, last history.Op) *narrative {
 	x, isOffset := parseInt(first.Out.Value, math.MaxInt64)
 	y, isOffsetToo := parseInt(last.Out.Value, math.MaxInt64)
-	offsets := allHaveFunc(essential, history.Append) && isOffset && isOffsetToo
+	offsets := isOffset && isOffsetToo
 	if offsets && x == y {
 		return tell(fmt.Sprintf("offset %d was given twice: to %s and to %s",
 			x, first.Request(), last.Request()))

@@ -24,6 +24,10 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	if from == nil || d.Proof == nil {
 		return d, applies
 	}
+	for n, i := range d.Suspects {
+		d.Suspects[n] = from[i]
+	}
+
 	gradual := false
 	var elements []string
 	for n, i := range d.Proof {
@@ -51,7 +55,7 @@ func decideGradual(ops []history.Op, decide func([]history.Op) (model.Decision, 
 	// So check the subset by itself. Unless it is still illegal, use the whole history as the proof instead.
 	some, _ := expandDrains(proofOps(ops, d))
 	if alone, still := decide(some); !still || alone.Legal {
-		return model.Decision{Why: d.Why}, applies
+		return model.Decision{Why: d.Why, Suspects: d.Suspects}, applies
 	}
 	return d, applies
 }

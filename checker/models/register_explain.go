@@ -205,7 +205,7 @@ func (e explanation) explainLostUpdate() *narrative {
 
 	headline := fmt.Sprintf("%s replaced %s by %s, but %s had replaced the same %s",
 		last.Subject(), v, last.In.Value, first.Request(), v)
-	rule := fmt.Sprintf("%s was stored only once, so at most one compare-and-set can have replaced it", v)
+	rule := fmt.Sprintf("%s had been stored only once by then, so at most one compare-and-set can have replaced it", v)
 	if v == history.Absent {
 		headline = fmt.Sprintf("%s from nothing to %s took effect, but so did %s",
 			last.Subject(), last.In.Value, first.Request())

@@ -40,7 +40,9 @@ func (e explanation) explainOldRevision() *narrative {
 			if e.replacedInRealTime(older, early) {
 				return e.describeOverwrite(late, older, early, nil)
 			}
-			return tell(fmt.Sprintf("%s, of revision %d, which had been overwritten: %s %s the %s began",
+
+			// The value may have been written last, with too low a revision, so it is not called overwritten.
+			return tell(fmt.Sprintf("%s, of revision %d, although %s %s the %s began",
 				describeObservation(late, older), late.Out.Revision, e.describeWitness(early, newer, at), lapse,
 				late.In.F.Noun())).about(early, late)
 		}
@@ -222,7 +224,7 @@ func (e explanation) describeOverwrite(
 	}
 	because := "a"
 	if len(ageEvidence) > 0 && oldValue != history.Absent && e.hasSingleOrigin(oldValue) {
-		because = fmt.Sprintf("%s, which was stored once, had been there before: %s; so a",
+		because = fmt.Sprintf("%s, stored only once by then, had been there before: %s; so a",
 			oldValue, e.describePresence(ageEvidence[0], oldValue))
 	}
 	return tell(
@@ -266,7 +268,7 @@ func (e explanation) explainReappearance() *narrative {
 		return nil
 	}
 
-	rule := fmt.Sprintf("%s was stored only once, so it cannot come back", found[0])
+	rule := fmt.Sprintf("%s had been stored only once by then, so it cannot have come back", found[0])
 	if found[0] == history.Absent {
 		rule = "no operation had deleted the key, so it cannot be empty again"
 	}

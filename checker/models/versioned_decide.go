@@ -106,7 +106,7 @@ func (r *revisions) describeUncreated(v *version) (why string, suspects []int) {
 	}
 	for _, other := range r.versions {
 		if stored == 1 && other.seen != noIndex && other.value == v.value && other.revision != v.revision {
-			return fmt.Sprintf("%s was seen at revisions %d and %d, but it was written only once",
+			return fmt.Sprintf("%s was seen at revisions %d and %d, but it had been written only once by then",
 				v.value, min(other.revision, v.revision), max(other.revision, v.revision)), []int{other.seen, v.seen}
 		}
 	}

@@ -102,7 +102,7 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) *narrative {
 			unwritten := tell(fmt.Sprintf("%s, but nobody had written %s", seen, v.Value))
 			return cmp.Or(tellDenied(seen, ops, watch, v.Value), unwritten)
 		default:
-			return tell(fmt.Sprintf("%s returned %s at revisions %s, but it was written %s",
+			return tell(fmt.Sprintf("%s returned %s at revisions %s, but it had been written %s by then",
 				watchName(watch), v.Value, textfmt.Enumerate(revisions), timesInWords(written)))
 		}
 	}

@@ -32,7 +32,7 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 	// their operations.
 	proof := "this is the proof: " + strings.Join(claims, "; ")
 	if !isShort {
-		proof = fmt.Sprintf("the proof has %d operations, and in the last of them %s", len(essential), claims[len(claims)-1])
+		proof = "this is the last operation of the proof: " + claims[len(claims)-1]
 	}
 
 	// No sentence says what the object held. e.Order and e.Refused know that only for the minimized history.
@@ -45,11 +45,8 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 		list := strings.Join(results, "; ")
 		return []string{textfmt.Sentence(fmt.Sprintf("These results%s contradict each other: %s", on, list))}
 	default:
-		return []string{
-			textfmt.Sentence(fmt.Sprintf("%s, but no order of the operations%s explains that together with the other results",
-				claims[len(claims)-1], on)),
-			fmt.Sprintf("The proof has %d operations.", len(essential)),
-		}
+		return []string{textfmt.Sentence(fmt.Sprintf(
+			"%s, but no order of the operations%s explains that together with the other results", claims[len(claims)-1], on))}
 	}
 }
 

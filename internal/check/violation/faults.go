@@ -38,14 +38,14 @@ func Touching(faults []history.Span, nodes []history.NodeID) []history.Span {
 }
 
 // Elsewhere returns a sentence that names faults which hit none of the nodes of a violation's operations. They
-// may still have caused it, for example by stopping a majority.
+// may still have caused it, for example by stopping a majority. A fault may have healed before the last operation.
 func Elsewhere(faults []history.Span) string {
 	const namedMax = 3
 	var texts []string
 	for _, fault := range faults {
 		texts = append(texts, fault.Text)
 	}
-	return "In force at that time, on other nodes: " + textfmt.JoinClauses(texts, namedMax) + "."
+	return "In force between these operations, on other nodes: " + textfmt.JoinClauses(texts, namedMax) + "."
 }
 
 // WithUnconfirmedFaults returns v for a run that may have had more faults than its history shows. The checkers see only

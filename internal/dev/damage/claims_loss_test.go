@@ -95,7 +95,7 @@ var lossClauses = []clause{
 		return len(c.faultsDuring(c.headline[0], c.culprit())) == 0
 	}},
 	{"a stale read can show a write that is lost already", nil},
-	{"in force <between|between these operations|earlier, since the write|at that time, on other nodes>: {text}", func(c claim) bool {
+	{"in force <between|between these operations|earlier, since the write|between these operations, on other nodes>: {text}", func(c claim) bool {
 		first := slices.MinFunc(append(slices.Clone(c.shown.Ops), c.headline...), func(a, b history.Op) int { return a.Invoke - b.Invoke })
 		return every(strings.Split(c.text, "; "), func(text string) bool {
 			return slices.ContainsFunc(c.faultsDuring(first, c.culprit()), func(f history.Span) bool {

@@ -62,10 +62,7 @@ var commonClauses = []clause{
 	{"no order of the operations on {k} explains why {claim}", contradicts},
 	{"{claim}, but no order of the operations on {k} explains that together with the other results", isProved},
 	{"{claim}, but no choice of the updates that survived the outage explains that together with the other results", isProved},
-	{"this is the proof: {claims}", isProved},
-	{"the proof has {n} operations<, and in the last of them {claim}|>", func(c claim) bool {
-		return c.n[0] <= int64(len(c.onKey())) && isProved(c)
-	}},
+	{"this is the <proof: {claims}|last operation of the proof: {claim}>", isProved},
 }
 
 var registerClauses = []clause{
@@ -104,7 +101,7 @@ var registerClauses = []clause{
 	{"a linearizable {noun} had to find the key empty, or <return|find> something newer", func(c claim) bool {
 		return len(c.headline) == 2 && holdsAfter(c.headline[1]) == history.Absent
 	}},
-	{"{topic}, which was stored once, had been there before: {op} had <been acknowledged|returned it|found it>; so ", func(c claim) bool {
+	{"{topic}, stored only once by then, had been there before: {op} had <been acknowledged|returned it|found it>; so ", func(c claim) bool {
 		return c.isStoredOnce(c.topic) && holdsAfter(c.last()) == c.topic && inRealTime(c.last(), c.headline[0])
 	}},
 	{"{d} before; neither was stored in between", func(c claim) bool {
@@ -129,7 +126,7 @@ var registerClauses = []clause{
 		}
 		return len(c.ops) == 3
 	}},
-	{"{v} was stored only once, so it cannot come back", func(c claim) bool {
+	{"{v} had been stored only once by then, so it cannot have come back", func(c claim) bool {
 		return c.v[0] != history.Absent && c.isStoredOnce(c.v[0])
 	}},
 	{"no operation had deleted the key, so it cannot be empty again", func(c claim) bool {
@@ -142,7 +139,7 @@ var registerClauses = []clause{
 	{" took effect, but so did {op}", func(c claim) bool {
 		return c.hasSwapped(c.subject(), c.topic) && c.hasSwapped(c.last(), c.topic)
 	}},
-	{"{v} was stored only once, so at most one compare-and-set can have replaced it", func(c claim) bool {
+	{"{v} had been stored only once by then, so at most one compare-and-set can have replaced it", func(c claim) bool {
 		return c.v[0] != history.Absent && c.isStoredOnce(c.v[0])
 	}},
 	{"no operation had deleted the key, so at most one compare-and-set can have found it empty", func(c claim) bool {
@@ -211,7 +208,7 @@ var collectionClauses = []clause{
 	{" missed an element", contradictsWithListed},
 	{"whichever read came first, the other one misses an element", contradicts},
 	{"elements are appended at the end: one of these lists has to begin with the other", contradicts},
-	{" {n}, but it was <added|appended|enqueued> {n}", func(c claim) bool {
+	{" {n}, but it had been <added|appended|enqueued> {n} by then", func(c claim) bool {
 		return timesSeen(c.topic, c.last()) == c.n[0] && int64(len(begunBy(c.last(), c.storers(c.topic)))) == c.n[1]
 	}},
 	{" more than once", func(c claim) bool { return timesSeen(c.topic, c.last()) > 1 }},
@@ -219,7 +216,7 @@ var collectionClauses = []clause{
 		reads := filter(c.steps, func(op history.Op) bool { return op.ID == c.last().ID })
 		return timesSeen(c.topic, reads...) > int64(len(c.storers(c.topic)))
 	}},
-	{"{topic} was returned <{n}, to {whos}|to {whos} {n}>, but it was enqueued {n}", func(c claim) bool {
+	{"{topic} was returned <{n}, to {whos}|to {whos} {n}>, but it had been enqueued {n} by then", func(c claim) bool {
 		return timesSeen(c.topic, c.ops...) == c.n[0] && int64(len(begunBy(c.last(), c.storers(c.topic)))) == c.n[1]
 	}},
 	{" returned {v} before {v}, but {who} had appended {v}{on} {d} before {who} appended {v}{on}", func(c claim) bool {
@@ -256,9 +253,15 @@ var collectionClauses = []clause{
 	{"the append of {some}{v} was acknowledged, but {op} skipped it and returned {v} instead", func(c claim) bool {
 		return skips(c.last(), c.subject(), c.v[0], c.v[1])
 	}},
-	{"offset {n} holds two entries: {who}{on} found {v} there, and {who}{on} found {v}", func(c claim) bool {
-		return entriesOf(c.subject())[c.n[0]] == c.v[0] && entriesOf(c.last())[c.n[0]] == c.v[1]
+	{"offset {n} holds two entries: {who}{on} <put {v} there, and {who}{on} found|found {v} there, and {who}{on} put> {v}", func(c claim) bool {
+		return c.subject().In.F != c.last().In.F && showTwoEntries(c)
 	}},
+	{"offset {n} holds two entries: {who}{on} found {v} there, and {who}{on} found {v}", func(c claim) bool {
+		return every(c.ops, isLookup) && showTwoEntries(c)
+	}},
+	{"{who}{on} put {topic}", func(c claim) bool { return succeeded(c.last()) && stores(c.last(), c.topic) }},
+	{"{who}{on} found {topic}", func(c claim) bool { return c.last().In.F == history.Poll && sees(c.last(), c.topic) }},
+	{"it had been appended only once by then", func(c claim) bool { return c.isStoredOnce(c.topic) }},
 	{"that makes {n} offsets, more than there were appends of it", func(c claim) bool {
 		return c.n[0] > int64(len(c.storers(c.topic)))
 	}},
@@ -302,9 +305,7 @@ var collectionClauses = []clause{
 	{"a poll {some}skipped {v}, whose append {some}was acknowledged, and returned {v} instead", func(c claim) bool {
 		return skips(c.subject(), c.last(), c.v[0], c.v[1])
 	}},
-	{"offset {n} was seen with two entries, {some}{v} and {some}{v}", func(c claim) bool {
-		return entriesOf(c.subject())[c.n[0]] == c.v[0] && entriesOf(c.last())[c.n[0]] == c.v[1]
-	}},
+	{"offset {n} was seen with two entries, {some}{v} and {some}{v}", showTwoEntries},
 	{"a <read|poll> {some}returned {topic}", func(c claim) bool { return sees(c.last(), c.topic) }},
 	{" twice", func(c claim) bool { return timesSeen(c.topic, c.last()) > 1 }},
 	{" before the first <add|append> of it began", func(c claim) bool {
@@ -317,6 +318,9 @@ var collectionClauses = []clause{
 		isEarlier := func(op history.Op) bool { return inRealTime(op, c.last()) && (stores(op, c.v[0]) || sees(op, c.v[0])) }
 		return isLookup(c.last()) && !sees(c.last(), c.v[0]) && slices.ContainsFunc(c.onKey(), isEarlier)
 	}},
+	{"{v} left the queue, but not all the elements that had entered before it can have left by then", func(c claim) bool {
+		return timesSeen(c.v[0], c.onKey()...) > 0 && isProved(c)
+	}},
 	{"{v} was <dequeued|drained|returned> twice", func(c claim) bool { return timesSeen(c.v[0], c.onKey()...) > 1 }},
 	{"a drain {some}returned {result}, but something else was always in the queue while it ran", isProved},
 	{"what was stored and appended cannot have led to what was found", isProved},
@@ -326,6 +330,11 @@ var collectionClauses = []clause{
 	{"only {n} <entry|entries> can have been appended", func(c claim) bool {
 		return count(begunBy(c.culprit(), c.onKey()), mayHaveUpdated) <= c.n[0]
 	}},
+}
+
+// showTwoEntries is the condition of a clause that gives an offset, and the entries that two operations show there.
+func showTwoEntries(c claim) bool {
+	return entriesOf(c.subject())[c.n[0]] == c.v[0] && entriesOf(c.last())[c.n[0]] == c.v[1]
 }
 
 // contradictsWithListed is the condition of a clause whose evidence follows it.
@@ -376,7 +385,7 @@ var sumClauses = []clause{
 			}
 			return every(c.ops[2:], isBetween) && contradictsWithUpdates(c)
 		}},
-	{", which makes {n}, but the accounts began with 0: {n} <were lost|came from nowhere>", func(c claim) bool {
+	{", which makes {n}, but the accounts began with 0: {n} <went missing|came from nowhere>", func(c claim) bool {
 		var total int64
 		for _, balance := range c.last().Out.Value.Entries() {
 			total += integer(balance)

@@ -56,7 +56,7 @@ var revisionClauses = []clause{
 	}},
 	{" and skipped revision {n}", func(c claim) bool { return !showsRevision(c) && c.n[0] > integer(c.last().In.Value) }},
 	{" for revision {n}", func(c claim) bool { return hasVersion(c.last(), c.topic, c.n[0]) }},
-	{" at revisions {n} and {n}, but it was written {n}", func(c claim) bool {
+	{" at revisions {n} and {n}, but it had been written {n} by then", func(c claim) bool {
 		hasBoth := hasVersion(c.last(), c.topic, c.n[0]) && hasVersion(c.last(), c.topic, c.n[1])
 		return hasBoth && int64(len(begunBy(c.last(), c.storers(c.topic)))) == c.n[2]
 	}},
@@ -83,7 +83,7 @@ var revisionClauses = []clause{
 	{"a compare-and-set {some}found {v} where there was {v}", func(c claim) bool {
 		return c.hasSwapped(c.last(), c.v[0]) && (c.v[1] == history.Absent || len(c.storers(c.v[1])) > 0) && isProved(c)
 	}},
-	{"it was written only once", func(c claim) bool { return c.isStoredOnce(c.topic) }},
+	{"it had been written only once by then", func(c claim) bool { return c.isStoredOnce(c.topic) }},
 	{"no write can have stored it there", isProved},
 	{"a watch {some}after revision {n} did not return every later revision in order", func(c claim) bool {
 		return c.last().In.F == history.Watch && integer(c.last().In.Value) == c.n[0] && isProved(c)
