@@ -186,7 +186,7 @@ func (v *Text) addFaultsInForce(faults []history.Span) {
 	for _, fault := range faults {
 		texts = append(texts, textfmt.Abridge(fault.Text, terminal.SentenceRunes))
 	}
-	v.Add(RankEssential, "  In force at that time: %s.", textfmt.JoinClauses(texts, NamedFaultsMax))
+	v.Add(RankEssential, "  In force between these operations: %s.", textfmt.JoinClauses(texts, NamedFaultsMax))
 }
 
 func (v *Text) addAvailability(r harness.Result) {
