@@ -128,9 +128,6 @@ func (h *nodeHistory) endRestartsAtCrashes() {
 // listNodes returns r.Nodes, followed by any other nodes that the history names. An imported history has only those.
 func listNodes(r Report, answers *nodeAnswers) []history.NodeID {
 	others := slices.Collect(maps.Keys(answers.nodes))
-	for _, l := range r.History.Leaders {
-		others = append(others, l.Node)
-	}
 	for _, l := range r.Leaderships {
 		others = append(others, l.Node)
 	}

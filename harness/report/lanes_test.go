@@ -79,6 +79,9 @@ func TestAnUnpolledNodeIsDownOnlyWhileRequestsFail(t *testing.T) {
 		standby, answer("n3", history.Failed, 15, 15),
 	)
 	require.Equal(t, map[string]string{"n1": "killed 2-5", "n2": "killed 2-3", "n3": "killed 2-3"}, lanesOf(r))
+
+	r.History.Leaders = []history.LeaderChange{leader("n1", 2, 4)}
+	require.Equal(t, "2 4-20, killed 2-3", lanesOf(r)["n1"], "a leader is up")
 }
 
 func TestACrashEndsATermAndTheWaitForAnEarlierRestart(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 type nodeAnswers struct {
 	clock   clock
 	crashes []int64                        // when each was confirmed, ascending; period i ends with crashes[i]
-	nodes   map[history.NodeID]*nodeRecord // has every node that was asked
+	nodes   map[history.NodeID]*nodeRecord // has every node that was asked, or has led
 }
 
 // nodeRecord holds the signs of life of one node, in microseconds.
@@ -25,7 +25,7 @@ type nodeRecord struct {
 	failures []int64
 }
 
-// newNodeAnswers starts with the answers to the status polls.
+// newNodeAnswers starts with the answers to the status polls, and with the leader changes.
 func newNodeAnswers(r Report, c clock) *nodeAnswers {
 	a := &nodeAnswers{clock: c, nodes: map[history.NodeID]*nodeRecord{}}
 	for _, f := range r.History.Faults {
@@ -46,6 +46,12 @@ func newNodeAnswers(r Report, c clock) *nodeAnswers {
 	}
 	for _, node := range a.nodes {
 		slices.Sort(node.polls)
+	}
+
+	// A node that takes the lead is up, even if no client has been served yet.
+	for _, l := range r.History.Leaders {
+		seen := c.at(l.Position, l.Time)
+		a.of(l.Node).addAnswer(a.periodAt(seen), seen)
 	}
 	return a
 }

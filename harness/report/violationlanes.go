@@ -40,7 +40,7 @@ const (
 	laneGap      = 5.0
 	laneCharSize = 6.7 // width of one character of a stripe's label
 
-	maxViewLanes   = 7 // unless more nodes are involved
+	maxViewLanes   = 8 // for seven nodes and anyNodeLane; more only if more nodes are involved
 	maxViewStripes = 300
 	// maxStripeEvents bounds the beginnings and ends of stripes that get room of their own on the axis. The others are
 	// interpolated, so that a long run's faults cannot crowd out the operations.
