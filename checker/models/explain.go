@@ -70,15 +70,14 @@ func tellDenied(seen string, ops []history.Op, observer history.Op, v history.Va
 	last := denied[len(denied)-1]
 	switch {
 	case len(denied) > 1:
-		seen += fmt.Sprintf(", although each of the %d requests to store %s failed or was refused, and the last was %s",
-			len(denied), v, last.Request())
+		seen += fmt.Sprintf(", although each request to store %s, namely %s, failed or was refused", v, listRequests(denied))
 	case last.Outcome == history.Failed:
 		seen += ", so " + last.Request() + " took effect although it was reported as failed"
 	default:
 		seen += fmt.Sprintf(", although %s was refused because it found %s, and nobody else had stored %s",
 			last.Request(), last.Out.Value, v)
 	}
-	return tell(seen).about(observer, last)
+	return tell(seen).about(observer).about(lastListed(denied)...)
 }
 
 // listedMax is the number of requests that a list names. It counts the others.

@@ -77,7 +77,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 		{"the value of a failed write and of a cas that is refused only later", `{"process":1,"type":"invoke","f":"write","value":7}
 			{"process":1,"type":"fail","f":"write","value":7}
 			{"process":3,"type":"invoke","f":"cas","value":[2,7]}` + "\n" + write1 + readBy("5", "7") + `{"process":3,"type":"fail","f":"cas","value":[2,7],"observed":1}`,
-			[]string{"Process 5's read returned 7, although each of the 2 requests to store 7 failed or was refused, and the last was process 3's compare-and-set from 2 to 7."}},
+			[]string{"Process 5's read returned 7, although each request to store 7, namely process 1's write of 7 and process 3's compare-and-set from 2 to 7, failed or was refused."}},
 		{"a value that only its own compare-and-set stored", swapBy("5", "[7,7]"),
 			[]string{"Process 5's compare-and-set replaced 7, a value that only this compare-and-set was to store (objects begin empty, unless --initial gives them a value)."}},
 		{"a value that is written only later", `{"time":1000000,"process":5,"type":"invoke","f":"read","value":null}
