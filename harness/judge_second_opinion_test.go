@@ -244,7 +244,7 @@ func TestPorcupinesPictureOpensAtTheViolation(t *testing.T) {
 			require.NoError(t, err)
 
 			report := browsertest.Open(t, browser, dir.Report(), ".finding")
-			require.True(t, browsertest.Eval[bool](report, `!!document.querySelector('.violation-view + p a[href="./timeline.html"]')`))
+			require.True(t, browsertest.Eval[bool](report, `!!document.querySelector('.finding a[href="./timeline.html"]')`))
 
 			picture := browsertest.Open(t, browser, dir.Timeline(), "#canvas svg")
 			picture.Until(`[...document.querySelectorAll('.linearization-invalid.linearization-point')].some(point => {
