@@ -131,7 +131,7 @@ func (e explanation) describeLateSwap(observer, write history.Op) *narrative {
 	return tell(
 		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
 			describeObservation(observer, observer.Out.Value), write.Request(), swap.Request()),
-		fmt.Sprintf("either %s was stored when the register %s, or %s's result is out of date",
+		fmt.Sprintf("either %s was stored when the register %s, or %s got an outdated result",
 			swap.In.Value, unexpected, observer.Who()),
 	).about(observer, write, swap)
 }

@@ -101,7 +101,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 				"1 had been stored only once by then, so at most one compare-and-set can have replaced it."}},
 		{"a cas that may have ignored a write", write1 + openSwap + strings.ReplaceAll(write2, "2", "7") + swapped + readBy("5", "2"),
 			[]string{"Process 5's read returned 2, although process 7's write of 7 had been acknowledged, and process 3's compare-and-set from 1 to 2 cannot have succeeded after that.",
-				"Either 2 was stored when the register did not hold 1, or process 5's result is out of date."}},
+				"Either 2 was stored when the register did not hold 1, or process 5 got an outdated result."}},
 		{"a cas from a stale value", write1 + write2 + swapBy("4", "[1,3]"),
 			[]string{"Process 4's compare-and-set replaced 1, which had been overwritten: process 2's write of 2 was acknowledged before the compare-and-set began.",
 				"A linearizable compare-and-set had to find 2 or something newer."}},

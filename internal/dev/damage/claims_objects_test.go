@@ -114,7 +114,7 @@ var registerClauses = []clause{
 	{"{op} cannot have succeeded after that", func(c claim) bool {
 		return c.last().In.F == history.CAS && c.last().In.Expect != c.back(2).In.Value
 	}},
-	{"either {v} was stored when the register <did not hold {v}|was not empty>, or {who}'s result is out of date", func(c claim) bool {
+	{"either {v} was stored when the register <did not hold {v}|was not empty>, or {who} got an outdated result", func(c claim) bool {
 		return c.last() == c.headline[0] && sees(c.last(), c.v[0]) && isProved(c)
 	}},
 	{"no order of {op} and {op} explains both results", func(c claim) bool { return c.contradict(c.ops[:2]...) }},
