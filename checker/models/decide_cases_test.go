@@ -24,6 +24,8 @@ func lost(invoke int, op history.Op) history.Op {
 func TestDecideReturnsProof(t *testing.T) {
 	enqueue := func(v history.Value) history.Op { return ackedOp(history.Enqueue, v, "") }
 	dequeue := func(v history.Value) history.Op { return ackedOp(history.Dequeue, "", v) }
+	endOfDrain := dequeue("")
+	endOfDrain.In.Expect = "[3,1]" // see model.TurnOf
 	add := func(v history.Value) history.Op { return ackedOp(history.Add, v, "") }
 	read := func(v history.Value) history.Op { return ackedOp(history.Read, "", v) }
 	entry := func(v, offset history.Value) history.Op { return ackedOp(history.Append, v, offset) }
@@ -72,6 +74,9 @@ func TestDecideReturnsProof(t *testing.T) {
 		{"one lost dequeue cannot have emptied a queue of two", models.UnorderedQueue{},
 			[]history.Op{during(0, 1, enqueue("1")), during(2, 3, enqueue("2")), lost(4, dequeue("")), during(5, 6, dequeue(""))},
 			nil, nil, "a dequeue returned nothing, but the queue was never empty while it ran"},
+		{"nor can it have done so for a drain", models.UnorderedQueue{},
+			[]history.Op{during(0, 1, enqueue("1")), during(2, 3, enqueue("2")), lost(4, dequeue("")), during(5, 6, endOfDrain)},
+			nil, nil, "a drain did not return all the elements that were still in the queue"},
 		{"an element comes out twice", models.UnorderedQueue{},
 			[]history.Op{during(0, 1, enqueue("1")), during(2, 3, dequeue("1")), during(4, 5, dequeue("1"))},
 			[]int{0, 1, 2}, nil, "1 was dequeued twice"},

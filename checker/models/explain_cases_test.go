@@ -51,6 +51,8 @@ func TestEachModelExplainsViolations(t *testing.T) {
 			[]string{`Process 3's read of k1 on n3 returned "2;" without "1;", which process 1 had appended on n1 1.5 ms before the read began.`}},
 		{"a text of what nobody appended", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("3", "read", "k1", "null", `"1;7;"`),
 			[]string{`Process 3's read of k1 on n3 returned "1;7;", but nobody had stored or appended what "7;" begins with.`}},
+		{"a text that only begins like a failed append", specs.KV, strings.Replace(line("1", "append", "k1", `" 9"`, `" 9"`), `"ok"`, `"fail"`, 1) + line("3", "read", "k1", "null", `" 99"`),
+			[]string{`Process 3's read of k1 on n3 returned " 99", but nobody had stored or appended what " 99" begins with.`}},
 		{"a text whose pieces changed places", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;1;"`),
 			[]string{`Process 3's read of k1 on n3 returned "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
 		{"a list whose elements changed places", specs.List, line("1", "append", "k1", "1", "1") + line("2", "append", "k1", "2", "2") + line("3", "read", "k1", "null", "[2,1]"),

@@ -69,12 +69,25 @@ func (KV) narrate(ops, essential []history.Op, culprit history.Op) *narrative {
 func explainForeignText(ops []history.Op, read history.Op, found history.Value, rest string) *narrative {
 	seen := describeObservation(read, found)
 
-	// Of the failed requests that fit, the longest is the likeliest.
+	cutPiece := func(text string, op history.Op) (after string, found bool) {
+		piece, _ := op.In.Value.Text()
+		after, found = strings.CutPrefix(text, piece)
+		return after, found && piece != ""
+	}
+
+	// Of the failed requests that fit, the longest is the likeliest. A request does not fit if it leaves another foreign
+	// text, as "9" does of "99".
 	var failed history.Value
 	for _, op := range ops {
-		piece, _ := op.In.Value.Text()
-		fits := piece != "" && strings.HasPrefix(rest, piece) && len(op.In.Value) > len(failed)
-		if fits && op.Outcome == history.Failed && !precedes(read, op) {
+		after, begins := cutPiece(rest, op)
+		if !begins || op.Outcome != history.Failed || precedes(read, op) || len(op.In.Value) <= len(failed) {
+			continue
+		}
+		continues := func(next history.Op) bool {
+			_, found := cutPiece(after, next)
+			return found
+		}
+		if after == "" || slices.ContainsFunc(ops, continues) {
 			failed = op.In.Value
 		}
 	}

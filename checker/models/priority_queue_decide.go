@@ -230,8 +230,7 @@ func (s exitSchedule) decide(q queueHistory) model.Decision {
 	}
 	for _, i := range q.empties {
 		if endedBy(s.ops, i, s.free.next(i)) {
-			return violationf(s.buildProof(len(s.elements), i, i),
-				"a dequeue returned nothing, but the queue was never empty while it ran")
+			return violationf(s.buildProof(len(s.elements), i, i), "%s", describeNeverEmpty(s.ops[i]))
 		}
 	}
 	return model.Decision{Legal: true}

@@ -322,6 +322,14 @@ func (q queueHistory) mayHaveRemovedBy(ops []history.Op, time int) bool {
 	return len(q.indeterminateDequeues) > 0 && ops[q.indeterminateDequeues[0]].Invoke < time
 }
 
+// describeNeverEmpty says that a dequeue cannot have found the queue empty. It may be the last step of a drain.
+func describeNeverEmpty(op history.Op) string {
+	if drain, _ := model.TurnOf(op.In); drain != history.Absent {
+		return "a drain did not return all the elements that were still in the queue"
+	}
+	return "a dequeue returned nothing, but the queue was never empty while it ran"
+}
+
 // decideEmpties reports a violation if a dequeue returned nothing, although the queue was never empty while
 // that dequeue ran. elements must already account for indeterminate dequeues; see assignUnreturned.
 func (q queueHistory) decideEmpties(ops []history.Op, elements []queueElement) model.Decision {
@@ -329,11 +337,11 @@ func (q queueHistory) decideEmpties(ops []history.Op, elements []queueElement) m
 	spans := mergeSpans(held)
 	for _, i := range q.empties {
 		if ops[i].Complete < firstEmpty(spans, ops[i].Invoke) {
-			const why = "a dequeue returned nothing, but the queue was never empty while it ran"
+			why := describeNeverEmpty(ops[i])
 			if cover := q.coveringElements(ops, held, i); cover != nil {
-				return violationForElements(ops, cover, []int{i}, why)
+				return violationForElements(ops, cover, []int{i}, "%s", why)
 			}
-			return violationf(nil, why)
+			return violationf(nil, "%s", why)
 		}
 	}
 	return model.Decision{Legal: true}

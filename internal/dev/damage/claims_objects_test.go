@@ -273,6 +273,9 @@ var collectionClauses = []clause{
 	{"a dequeue {some}returned nothing, but the queue was never empty while it ran", func(c claim) bool {
 		return c.last().In.F == history.Dequeue && isLookup(c.last()) && isProved(c)
 	}},
+	{"a drain {some}did not return all the elements that were still in the queue", func(c claim) bool {
+		return c.last().In.F == history.Drain && isProved(c)
+	}},
 	{"a drain {some}did not return {v}, which was in the queue as long as it ran", func(c claim) bool {
 		isTaken := slices.ContainsFunc(begunBy(c.last(), c.onKey()), func(op history.Op) bool { return sees(op, c.v[0]) })
 		return c.last().In.F == history.Drain && len(c.storers(c.v[0])) > 0 && !isTaken
