@@ -141,11 +141,10 @@ func newViolationViews(e *checker.Core, r Report, c clock, nodes *nodeHistory) (
 		proof = layOut(limit, true)
 	}
 
-	// Each transaction of a cycle is needed to close it, and the reason for a broken session names all its operations.
-	isAllNamed := len(e.Cast) > 0 || e.Picture.Separate
+	// Each transaction of a cycle is needed to close it, so none is folded away.
 	isShort := len(proof.Bars) <= maxUnfolded && !proof.Crowded
 	count := countNamed(e)
-	if isAllNamed || isShort || count >= len(proof.Bars) {
+	if proof.Transactions || isShort || count >= len(proof.Bars) {
 		return proof, proof
 	}
 	return layOut(count, false), proof

@@ -193,6 +193,9 @@ func summarize(l lane) string {
 // markAnswers fills in the field Served of v.Lanes, which were drawn from the given lanes.
 func (v *viewBuilder) markAnswers(lanes []lane) {
 	const markWidth = 2
+	if len(lanes) == 0 { // spares a pass over the history, as for the bug report's list
+		return
+	}
 
 	marks := map[history.NodeID][]bool{}
 	for _, l := range lanes {
