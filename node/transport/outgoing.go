@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -45,15 +46,16 @@ var dialer = net.Dialer{
 // keepConnected keeps a connection to the peer open, redialling with backoff, and sends its queued frames. If
 // the peer is not a cluster member, we dial only when there are frames to send.
 func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
-	logger := t.cfg.Logger.With("peer", string(p.id), "addr", r.addr)
+	logger := t.cfg.Logger.With("peer", string(p.id))
 	backoff, logged := minBackoff, false // logged: the current outage has been reported
+	attempt, reportedAddr := r, ""
 	for {
 		if r.guest && !p.queue.await(ctx) {
 			return
 		}
-		settled, err := t.connectOnce(ctx, p, r, func() {
+		settled, err := t.connectOnce(ctx, p, attempt, func() {
 			p.refusal.Store("")
-			logger.Info("connected to peer")
+			logger.Info("connected to peer", "addr", attempt.addr)
 		})
 		if ctx.Err() != nil {
 			return
@@ -71,9 +73,24 @@ func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
 			continue
 		}
 		if !logged {
-			logger.Warn("no connection to peer", "err", err)
+			logger.Warn("no connection to peer", "addr", attempt.addr, "err", err)
 			logged = true
 		}
+
+		// The member may have moved while we were down. The leader would tell us, but if that is the member itself, it
+		// must first get our answer. So alternate between the stored address and the one that it advertises.
+		advertised := cmp.Or(t.advertisedAddr(p), r.addr)
+		switch {
+		case settled || attempt != r || advertised == r.addr:
+			attempt = r
+		case t.cfg.MayMove != nil && t.cfg.MayMove(p.id):
+			attempt.addr = advertised
+		case advertised != reportedAddr:
+			logger.Warn("a peer that cannot be reached advertises another address: if it has moved, correct --peers",
+				"addr", r.addr, "advertises", advertised)
+			reportedAddr = advertised
+		}
+
 		select {
 		case <-time.After(backoff/2 + rand.N(backoff/2)):
 		case <-p.redial:
@@ -81,6 +98,13 @@ func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
 		}
 		backoff = min(2*backoff, maxBackoff)
 	}
+}
+
+// advertisedAddr returns the address in the peer's latest handshake, or "" if there was none.
+func (t *Transport) advertisedAddr(p *peer) string {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return p.helloAddr
 }
 
 // skipBackoff makes the next dial of a peer happen without delay.

@@ -40,6 +40,9 @@ type Config struct {
 	//     returns an error, the connection is refused.
 	Remember func(to raft.ID) Memory
 	Remind   func(from raft.ID, m Memory) error
+	// MayMove reports whether a member that cannot be reached at its address from Peers or SetPeers may be dialled at the
+	// address in its own handshake. If MayMove is nil, no member is.
+	MayMove func(id raft.ID) bool
 }
 
 // Transport exchanges frames with the other servers. Each pair of servers has one connection per direction.

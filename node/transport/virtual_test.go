@@ -2,8 +2,10 @@ package transport
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -107,4 +109,44 @@ func TestFramesLeaveWithoutAnotherPush(t *testing.T) {
 		require.NoError(t, n2.Close())
 		require.NoError(t, n1.Close())
 	})
+}
+
+// n1 has an old address of n2, at which either nobody or another server listens.
+func TestAMemberThatMovedIsDialledWhereItSaysItIs(t *testing.T) {
+	for name, c := range map[string]struct{ mayMove, isAddrTaken bool }{
+		"the old address is dead":  {mayMove: true},
+		"the old address is taken": {mayMove: true, isAddrTaken: true},
+		"the old address is fixed": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var network transporttest.Network
+				var delivered atomic.Bool
+				var log strings.Builder
+				start := func(addr string, cfg Config) *Transport {
+					cfg.PeerAddr, cfg.Dial = addr, network.Dial
+					cfg.Deliver = func(raft.ID, []byte) { delivered.Store(true) }
+					server, err := New(network.Listen(addr), cfg)
+					require.NoError(t, err)
+					return server
+				}
+				if c.isAddrTaken {
+					defer start("old", Config{ID: "n3"}).Close()
+				}
+				defer start("new", Config{ID: "n2", Peers: map[raft.ID]string{"n1": "n1"}}).Close()
+				n1 := start("n1", Config{
+					ID: "n1", Peers: map[raft.ID]string{"n2": "old"}, MayMove: func(raft.ID) bool { return c.mayMove },
+					Logger: slog.New(slog.NewTextHandler(&log, nil)),
+				})
+
+				time.Sleep(5 * time.Second)
+				n1.Send("n2", []byte("answer"))
+				time.Sleep(time.Second)
+				require.NoError(t, n1.Close())
+
+				require.Equal(t, c.mayMove, delivered.Load())
+				require.Equal(t, !c.mayMove, strings.Count(log.String(), "correct --peers") == 1, log.String())
+			})
+		})
+	}
 }
