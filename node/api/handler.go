@@ -29,6 +29,11 @@ type Store interface {
 	Refusal(id raft.ID) string
 }
 
+// clusterMember is a [Store] that knows the ID of its cluster.
+type clusterMember interface {
+	ClusterID() string
+}
+
 // Handler serves one node's store over HTTP:
 //
 //	GET    /kv/{key}            reads a key; ?consistency=linearizable (default), lease or stale
@@ -69,7 +74,8 @@ type Handler struct {
 type HandlerOptions struct {
 	Metrics http.Handler // served under /metrics
 	// Token, if not empty, is required as "Authorization: Bearer TOKEN" on every route except /healthz.
-	Token string
+	Token   string
+	Version string // of the program; shown in /status
 }
 
 // NewHandler returns a Handler that serves the given store over HTTP.

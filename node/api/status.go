@@ -12,6 +12,8 @@ import (
 // Status is the answer to GET /status: how a node sees itself and the cluster.
 type Status struct {
 	ID            raft.ID `json:"id"`
+	ClusterID     string  `json:"cluster_id,omitempty"` // empty until the node has founded or joined a cluster
+	Version       string  `json:"version,omitempty"`    // of the node's program
 	Role          string  `json:"role"`
 	Term          uint64  `json:"term"`
 	Leader        raft.ID `json:"leader"` // empty if unknown
@@ -64,8 +66,13 @@ func (h *Handler) serveStatus(w http.ResponseWriter) {
 			Refusal: h.store.Refusal(p.ID),
 		})
 	}
+
+	clusterID := ""
+	if member, ok := h.store.(clusterMember); ok {
+		clusterID = member.ClusterID()
+	}
 	writeJSON(w, Status{
-		ID: s.ID, Role: s.Role.String(), Term: s.Term,
+		ID: s.ID, ClusterID: clusterID, Version: h.options.Version, Role: s.Role.String(), Term: s.Term,
 		Leader: s.Leader, LeaderAddress: h.address(s.Leader),
 		Commit: s.Commit, Applied: s.Applied, FirstIndex: s.FirstIndex, LastIndex: s.LastIndex, LastTerm: s.LastTerm,
 		StateHash: fmt.Sprintf("%016x", s.StateHash), Open: s.Open, Lease: s.Lease,

@@ -75,7 +75,8 @@ func (f *flags) define(set *pflag.FlagSet) {
 	set.StringVar(&node.Advertise, "advertise", "",
 		"host:port that other nodes tell clients to reach this one (default --client-listen)")
 	set.DurationVar(&own.ElectionTimeout, "election-timeout", replica.DefaultElectionTimeout,
-		"silence of the leader after which a node campaigns, at least; each wait is chosen between this and twice this")
+		"silence of the leader after which a node campaigns, at least; each wait is chosen between this and twice this; "+
+			"with --lease-reads, it must be the same for all nodes")
 	set.DurationVar(&own.HeartbeatInterval, "heartbeat", replica.DefaultHeartbeatInterval,
 		"interval between two signs of life of the leader")
 	set.DurationVar(&own.RequestTimeout, "request-timeout", replica.DefaultRequestTimeout,
@@ -120,6 +121,8 @@ func (f *flags) toConfig() (config, error) {
 			return config{}, err
 		}
 	}
+
+	f.server.Version = version()
 	return f.config, nil
 }
 

@@ -131,8 +131,9 @@ func (j joiner) ask(ctx context.Context, m member) error {
 	case isListed:
 	case hasRaftState || wasAdded:
 		return fmt.Errorf("%w, because its data directory has been used, and the cluster does not list %s: "+
-			"it was removed, or the directory belongs to another cluster; "+
-			"start it with an empty --data and a new --id, or undo a removal with POST /members", errCannotJoin, j.id)
+			"it was removed, or the node that it asked belongs to another cluster; "+
+			"undo a removal with POST /members; otherwise keep the directory, which may hold the only copy of its data, "+
+			`and see "Data directories" in senkei help api`, errCannotJoin, j.id)
 	default:
 		if _, err := m.AddNewMember(ctx, j.id, j.addr); err != nil {
 			return err

@@ -90,8 +90,8 @@ func TestOnlyANewNodeAsksToJoin(t *testing.T) {
 		"added, but not reached": {replica.Status{}, here, "waits for the leader", false},
 		"amid its snapshot":      {replica.Status{Term: 2}, here, "waits for the leader", false},
 		"a member's twin":        {replica.Status{}, elsewhere, "another --id", true},
-		"removed as a learner":   {replica.Status{Term: 2}, nil, "an empty --data", true},
-		"removed while down":     {replica.Status{Term: 2, Configuration: self}, nil, "an empty --data", true},
+		"removed as a learner":   {replica.Status{Term: 2}, nil, "keep the directory", true},
+		"removed while down":     {replica.Status{Term: 2, Configuration: self}, nil, "keep the directory", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, m := &fakeNode{t.TempDir(), test.status}, &fakeMember{listed: test.listed}

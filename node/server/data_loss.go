@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"senkei/node/raft"
-	"senkei/node/replica"
 	"senkei/node/transport"
 )
 
@@ -48,42 +47,38 @@ func (s *Server) checkAcknowledged(from raft.ID, m transport.Memory) error {
 	status := s.status.Load()
 	reason := fmt.Sprintf("it had acknowledged entry %d in term %d, and its log ends with %d in term %d",
 		m.Acknowledged, m.Term, status.LastIndex, status.Term)
-	loss := s.stopForDataLoss(from, reason)
+	return s.stopForDataLoss(from, reason)
+}
+
+// stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness. It records the
+// loss on the disk, because there may be no witness after a restart.
+func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
+	loss := fmt.Errorf("server %q reports that this server has lost Raft state: %s; "+
+		"so %s must not vote or serve, and will not start on this directory again: "+
+		"bring the disk back, or remove the server from the cluster and add a new one under another name; "+
+		"never restore a backup; if no majority is left, or %[1]q is left over from an earlier cluster, "+
+		`see "Data directories" in senkei help api`,
+		witness, reason, s.cfg.Replica.ID)
+	if !s.dataLossErr.CompareAndSwap(nil, &loss) {
+		return loss
+	}
+
+	s.dataLoss <- loss
 	if err := s.cfg.Disks.recordDataLoss(loss); err != nil {
 		s.log.Error("cannot record its loss of data: do not restart this node", "err", err)
 	}
 	return loss
 }
 
-// stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness.
-func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
-	err := fmt.Errorf("server %q reports that this server has lost Raft state: %s; "+
-		"so %s must not vote or serve: "+
-		"bring the disk back, or remove the server from the cluster and add a new one under another name; "+
-		"never restore a backup",
-		witness, reason, s.cfg.Replica.ID)
-	if s.dataLossErr.CompareAndSwap(nil, &err) {
-		s.dataLoss <- err
-	}
-	return err
-}
-
 // redialWait is how long a server waits for all its peers to dial it. It must be longer than the interval at which
 // peers redial.
 const redialWait = time.Second
 
-// isNew reports whether a server has yet to see an election. Founders begin in term 1.
-func isNew(status *replica.Status) bool { return status.Term <= 1 }
-
-// isSoleFounder reports whether a server is about to found a cluster on its own.
-func isSoleFounder(status *replica.Status) bool {
-	return isNew(status) && status.Configuration.Voters() == 1
-}
-
 // awaitWitnesses delays a sole founder until any former peers have had time to redial it. If it was wiped after others
 // had joined it, it would otherwise elect itself, and serve an empty store.
 func (s *Server) awaitWitnesses(ctx context.Context) {
-	if s.cfg.Disks == nil || !isSoleFounder(s.status.Load()) {
+	status := s.status.Load()
+	if s.cfg.Disks == nil || !isSoleFounder(status) || !isNew(status) {
 		return
 	}
 	select {

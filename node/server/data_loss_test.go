@@ -79,7 +79,7 @@ func TestServerWithLostEntriesNeitherServesNorVotes(t *testing.T) {
 	c.refuses(n, "it had acknowledged entry")
 
 	restarted := &Server{cfg: Config{Disks: openDisks(t, filepath.Dir(n.disks.path))}}
-	require.ErrorContains(t, restarted.loadIdentity(raft.SnapshotMeta{}), "it had acknowledged entry")
+	require.ErrorContains(t, restarted.loadIdentity(replica.Disk{}), "it had acknowledged entry")
 }
 
 func TestAServerThatKeepsItsDiskGoesOn(t *testing.T) {

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,68 +28,82 @@ func identityOf(clusterID, disks string) identity {
 }
 
 // The receiver is n1 of the cluster "ours", whose members are n1, n2 and n3. It knows the disks n1=A and n2=B.
-func TestHandshakeAdmitsOnlyServersOfOurCluster(t *testing.T) {
-	for name, c := range map[string]struct {
-		from             raft.ID
-		clusterID, disks string
-		term             uint64 // the receiver's; 5 by default
-		refusal          string
-		stops            bool
-	}{
-		"a late founder":                       {from: "n3", clusterID: "ours", disks: "n3=C"},
-		"a server that joined meanwhile":       {from: "n4", clusterID: "ours", disks: "n1=A n4=D"},
-		"a member that derived another ID":     {from: "n2", clusterID: "theirs", disks: "n1=A n2=B"},
-		"an upgraded member that we never met": {from: "n4", clusterID: "upgraded-x", disks: "n2=B n4=D"},
-		"a member of an earlier release":       {from: "n2", disks: "n2=B"},
-		"a founder of an earlier release":      {from: "n3", disks: "n3=C", term: 1},
+func TestARefusedHandshakeLeavesNoTrace(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		s := withDisks(v)
+		disks := s.cfg.Disks
+		disks.ClusterID, disks.Own, disks.Others["n2"] = "ours", "A", "B"
+		before := disks.identity("n1")
 
-		"a stranger of an earlier release":   {from: "n4", disks: "n4=D", refusal: "sends no cluster ID"},
-		"an earlier release that comes late": {from: "n3", disks: "n1=A n3=C", refusal: "sends no cluster ID"},
-		"a stranger that has seen our disk":  {from: "n3", clusterID: "theirs", disks: "n1=A n3=C", refusal: "different clusters"},
-		"a copy of a member's directory":     {from: "n4", clusterID: "ours", disks: "n1=A n4=B", refusal: "belongs to another server"},
-		"an upgraded stranger":               {from: "n4", clusterID: "upgraded-x", disks: "n4=D", refusal: "different clusters"},
-		"other founders":                     {from: "n3", clusterID: "theirs", disks: "n3=C", refusal: "different clusters"},
-		"the same founders on other disks":   {from: "n3", clusterID: "ours", disks: "n2=Y n3=Z", refusal: "different clusters"},
-		"a wiped member":                     {from: "n2", clusterID: "ours", disks: "n2=Y", refusal: "another disk"},
+		// Nor may a stranger's claim of lost entries stop us.
+		stranger := transport.Memory{ClusterID: "other", Own: "C", Disks: `{"n4":"D"}`, Term: 9, Acknowledged: 99}
+		require.ErrorContains(t, s.checkHandshake("n3", stranger), "different clusters")
+		require.Empty(t, s.dataLoss)
+		require.Equal(t, before, disks.identity("n1"))
+		require.Empty(t, s.generations, "a refused server has no say in the command format")
+	})
+}
 
-		"an accuser with a wrong disk":     {from: "n2", clusterID: "ours", disks: "n1=X n2=Y", term: 1, refusal: "another disk"},
-		"an accuser that we never met":     {from: "n3", clusterID: "ours", disks: "n1=X n3=Z", refusal: "different clusters"},
-		"an accuser of an earlier release": {from: "n3", disks: "n1=X n3=Z", refusal: "different clusters"},
-		"an accuser with other founders":   {from: "n3", clusterID: "theirs", disks: "n1=X n3=Z", term: 1, refusal: "different clusters"},
-		"an accuser that is no member":     {from: "n4", clusterID: "ours", disks: "n1=X n2=B n4=D", refusal: "different clusters"},
-
-		"a member that knew our old disk": {from: "n2", clusterID: "ours", disks: "n1=X n2=B", refusal: "has lost Raft state", stops: true},
-		"an accuser before any election":  {from: "n3", clusterID: "ours", disks: "n1=X n3=C", term: 1, refusal: "has lost Raft state", stops: true},
-	} {
+// Whichever founders began under the wrong name, all three end in one cluster once it is corrected.
+func TestFoundersMeetOnceTheClusterNameIsCorrected(t *testing.T) {
+	for name, wrong := range map[string][]raft.ID{"one": {"n3"}, "a majority": {"n1", "n2"}} {
 		t.Run(name, func(t *testing.T) {
-			runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
-				s := withDisks(v)
-				disks := s.cfg.Disks
-				disks.ClusterID, disks.Own, disks.Others["n2"] = "ours", "A", "B"
-				s.status.Store(&replica.Status{Term: cmp.Or(c.term, 5), ConfigurationIndex: 1, Configuration: voters("n1", "n2", "n3")})
-				before := disks.identity("n1")
+			runVirtual(t, 3, func(t *testing.T, v *virtualCluster) {
+				dirs := map[raft.ID]string{"n1": t.TempDir(), "n2": t.TempDir(), "n3": t.TempDir()}
+				names := map[raft.ID]string{}
+				for _, id := range wrong {
+					names[id] = "typo"
+				}
+				v.adjust = func(cfg *Config) {
+					cfg.Disks, cfg.Cluster = openDisks(t, dirs[cfg.Replica.ID]), cmp.Or(names[cfg.Replica.ID], "prod")
+				}
+				servers := v.startAll()
+				require.Nil(t, servers[0].put("x"))
+				clusterID := servers[0].ClusterID()
 
-				theirs := identityOf(c.clusterID, c.disks)
-				m := transport.Memory{Own: theirs.disks[c.from], Yours: theirs.disks["n1"], ClusterID: c.clusterID}
-				if c.clusterID != "" {
-					m.Disks = theirs.encodeDisks(raft.Configuration{})
+				clear(names)
+				for i, s := range servers {
+					if slices.Contains(wrong, s.is().ID) {
+						require.NoError(t, s.stop())
+						servers[i] = v.start(s.is().ID, virtualDiskOf(s.store.Clone()))
+					}
 				}
-				if c.refusal == "" {
-					require.NoError(t, s.checkHandshake(c.from, m))
-					require.Equal(t, m.Own, disks.Others[c.from])
-					return
-				}
+				advanceTime(3 * time.Second)
 
-				if c.term == 0 {
-					m.Term, m.Acknowledged = 9, 99 // nor may a stranger's claim of lost entries stop us
+				for _, s := range servers {
+					require.True(t, s.holds(t, "x"))
+					require.Equal(t, clusterID, s.ClusterID())
 				}
-				require.ErrorContains(t, s.checkHandshake(c.from, m), c.refusal)
-				require.Equal(t, c.stops, len(s.dataLoss) > 0)
-				require.Equal(t, before, disks.identity("n1"))
-				require.Empty(t, s.generations, "a refused server has no say in the command format")
 			})
 		})
 	}
+}
+
+func TestAWipedSoleFounderStopsForGoodWhenAMemberReturns(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		dirs := map[raft.ID]string{"n1": t.TempDir(), "n2": t.TempDir()}
+		v.adjust = func(cfg *Config) { cfg.Disks = openDisks(t, dirs[cfg.Replica.ID]) }
+		founder, member := v.startAll()[0], v.start("n2", newVirtualDisk())
+		add := raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n2", Addr: "n2"}}
+		require.Nil(t, founder.Do(t.Context(), replica.Request{Change: &add}).Err)
+		advanceTime(3 * time.Second)
+		require.NoError(t, member.stop())
+		require.NoError(t, founder.stop())
+
+		// Without a witness, the founder cannot know. But its cluster ID shows the split.
+		dirs["n1"] = t.TempDir()
+		wiped := v.startAll()[0]
+		require.Nil(t, wiped.put("x"))
+		require.NotEqual(t, member.ClusterID(), wiped.ClusterID())
+
+		member = v.start("n2", virtualDiskOf(member.store.Clone()))
+		advanceTime(3 * time.Second)
+		require.ErrorContains(t, wiped.stop(), "it had another disk before")
+		require.NoError(t, member.stop())
+
+		_, err := New(v.config("n1", wiped.store.Clone()))
+		require.ErrorContains(t, err, "it had another disk before")
+	})
 }
 
 func TestABlankServerBelongsToTheFirstClusterThatAddsIt(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 )
 
 // This file stores the identity of a data directory: the ID of its cluster, and the names of that cluster's disks.
-// Servers compare their identities in handshake.go.
+// Servers compare their identities in meeting.go.
 
 // Disks holds the name of each server's disk, including our own. Each data directory gets a random name, so a
 // changed name reveals a wiped or replaced disk. The names are saved in a file next to the server's storage.
@@ -33,8 +33,8 @@ type Disks struct {
 	// ClusterID identifies the cluster that the directory belongs to. It is empty until the server founds or joins
 	// a cluster.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// DataLoss is the error with which the server stopped when it found that it had lost acknowledged entries. It
-	// prevents a restart, because a later leader would not notice the loss.
+	// DataLoss is the error with which the server stopped when it found that it had lost data. It prevents a
+	// restart, after which nobody might notice the loss.
 	DataLoss string `json:"data_loss,omitempty"`
 }
 
@@ -118,7 +118,7 @@ func (d *Disks) CheckUnused() error {
 		return nil
 	}
 	return fmt.Errorf("the directory %s has its %s, but has lost its log: bring the missing files back, "+
-		"or remove the server from the cluster and add a new one with an empty directory",
+		"or remove the server from the cluster and add a new one with a new directory",
 		filepath.Dir(d.path), disksFile)
 }
 
@@ -133,9 +133,11 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 	maps.Copy(next.Others, d.Others)
 	delete(next.Others, own)
 
-	// The directories of an upgraded cluster may have derived different IDs (see guessedIDPrefix). They agree on
-	// the smallest.
-	if peer.clusterID != "" && (d.ClusterID == "" || peer.clusterID < d.ClusterID) {
+	// A directory takes the ID of its first peer. After that, IDs differ only if an upgrade had to guess them (see
+	// guessedIDPrefix), and the members agree on the smallest.
+	isFirst := d.ClusterID == "" || len(d.Others) == 0
+	isSmaller := peer.hasMetPeers() && peer.clusterID < d.ClusterID
+	if peer.clusterID != "" && (isFirst || isSmaller) {
 		next.ClusterID = peer.clusterID
 	}
 
@@ -146,6 +148,21 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 		return fmt.Errorf("store the directory's identity: %w", err)
 	}
 	d.Others, d.ClusterID = next.Others, next.ClusterID
+	return nil
+}
+
+// setClusterID durably sets d.ClusterID.
+func (d *Disks) setClusterID(id string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if d.ClusterID == id {
+		return nil
+	}
+	d.ClusterID = id
+	if err := d.write(); err != nil {
+		return fmt.Errorf("store the directory's identity: %w", err)
+	}
 	return nil
 }
 
@@ -160,6 +177,9 @@ func (d *Disks) recordDataLoss(loss error) error {
 
 // deriveClusterID returns the ID of the cluster with the given name and founders, so that the founders agree on it
 // before they have met. It ignores addresses, because each server may reach the others by its own route.
+//
+// A sole founder has nobody to agree with, and passes its disk's name in place of the cluster's. If it is wiped and
+// founds a second cluster, the IDs then show the split.
 func deriveClusterID(name string, founders raft.Configuration) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s", name, founders))
 	return fmt.Sprintf("%x", sum[:8])
@@ -170,16 +190,25 @@ func deriveClusterID(name string, founders raft.Configuration) string {
 // after every other ID.
 const guessedIDPrefix = "upgraded-"
 
-func (a identity) hasGuessedID() bool { return strings.HasPrefix(a.clusterID, guessedIDPrefix) }
+// hasGuessedID reports whether the directory joined its cluster before there were cluster IDs, and has no certain one.
+func (a identity) hasGuessedID() bool {
+	return a.clusterID == "" || strings.HasPrefix(a.clusterID, guessedIDPrefix)
+}
 
-// compareDisks looks at the servers that both identities know. It reports whether the identities agree on the disk of
-// any of them, and whether they disagree on any.
-func (a identity) compareDisks(b identity) (agree, disagree bool) {
-	for id := range a.disks {
-		agree = agree || a.agreesOn(id, b)
-		disagree = disagree || a.disagreesOn(id, b)
-	}
-	return agree, disagree
+// hasMetPeers reports whether the directory knows another disk than its own.
+func (a identity) hasMetPeers() bool { return len(a.disks) > 1 }
+
+// isBlank reports whether the directory has neither founded nor joined a cluster.
+func (a identity) isBlank() bool { return a.clusterID == "" && !a.hasMetPeers() }
+
+// agreements returns the servers of which the two identities know the same disk.
+func (a identity) agreements(b identity) []raft.ID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.disks)), func(id raft.ID) bool { return !a.agreesOn(id, b) })
+}
+
+// disagreements returns the servers of which the two identities know different disks.
+func (a identity) disagreements(b identity) []raft.ID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.disks)), func(id raft.ID) bool { return !a.disagreesOn(id, b) })
 }
 
 // disagreesOnCluster reports whether the two identities have different cluster IDs.

@@ -41,6 +41,7 @@ type Config struct {
 	Disks     *Disks       // nil disables the detection of lost disks and of other clusters
 	Log       *slog.Logger // nil discards the log
 	Trace     io.Writer    // if not nil, receives a JSON line for each state change
+	Version   string       // of the program, for /status
 }
 
 // Server is one running node. It implements api.Store, and serves that store to clients over HTTP.
@@ -61,7 +62,7 @@ type Server struct {
 	generations chan replica.Knows    // each peer's newest command format, from its handshake
 	dataLoss    chan error            // tells the loop that this server has lost data and must stop
 	dataLossErr atomic.Pointer[error] // the error sent on dataLoss, kept to refuse peers that dial later
-	admitMu     sync.Mutex            // serializes Server.admit
+	meetMu      sync.Mutex            // serializes Server.meet
 	removals    chan removalMessage   // for watchRemoval
 	notMember   atomic.Bool           // the cluster does not list this server; see removal.go
 	ended       chan struct{}         // closed when the loop has stopped
@@ -100,7 +101,7 @@ func (s *Server) start() error {
 	if err != nil {
 		return err
 	}
-	if err := s.loadIdentity(found.Base); err != nil {
+	if err := s.loadIdentity(found); err != nil {
 		return err
 	}
 	s.replica, err = replica.New(s.cfg.Replica, found, s.now())
@@ -115,7 +116,7 @@ func (s *Server) start() error {
 	s.peers, err = transport.New(s.cfg.Peers, transport.Config{
 		ID: s.cfg.Replica.ID, Cluster: s.cfg.Cluster, Security: s.cfg.PeerSecurity,
 		PeerAddr: s.cfg.PeerAdvertise, ClientAddr: s.cfg.Advertise, Dial: s.cfg.Dial,
-		Deliver: s.deliver, Logger: s.log, Remember: s.handshakeFor, Remind: s.checkHandshake,
+		Deliver: s.deliver, Logger: s.log, Remember: s.handshakeFor, Remind: s.checkHandshake, MayMove: s.mayMove,
 	})
 	if err != nil {
 		return err
@@ -126,7 +127,7 @@ func (s *Server) start() error {
 	s.updatePeers()
 	s.warnOfOverrides(status.Configuration)
 	s.httpServer = api.NewServer(api.NewHandler(s,
-		api.HandlerOptions{Metrics: s.metrics.handler(), Token: s.cfg.Token}), s.log)
+		api.HandlerOptions{Metrics: s.metrics.handler(), Token: s.cfg.Token, Version: s.cfg.Version}), s.log)
 	return nil
 }
 
@@ -151,10 +152,10 @@ func (s *Server) load() (replica.Disk, error) {
 	return founding, s.cfg.Storage.Bootstrap(founding)
 }
 
-// loadIdentity checks that the directory is this server's, and intact. If it has no cluster ID, loadIdentity derives one
-// from the oldest configuration on the disk. A server that has yet to join gets the ID from its first peer.
-func (s *Server) loadIdentity(base raft.SnapshotMeta) error {
-	disks, own := s.cfg.Disks, s.cfg.Replica.ID
+// loadIdentity checks that the directory is this server's, and intact, and derives its cluster ID if that is not yet
+// settled. A server that has yet to join gets the ID from its first peer.
+func (s *Server) loadIdentity(found replica.Disk) error {
+	disks, own, oldest := s.cfg.Disks, s.cfg.Replica.ID, found.Base.Configuration
 	if disks == nil {
 		return nil
 	}
@@ -165,14 +166,20 @@ func (s *Server) loadIdentity(base raft.SnapshotMeta) error {
 		return errors.New(disks.DataLoss)
 	}
 
-	if disks.ClusterID != "" || len(base.Configuration.Servers) == 0 {
+	// Until a founder has met a peer or seen an election, nothing depends on its ID. It derives the ID at each start, so
+	// that the operator can correct --cluster.
+	isNewFounder := found.Base.ConfigurationIndex == 1 && found.Hard.Term <= 1 && len(disks.Others) == 0
+	isSettled := disks.ClusterID != "" && !isNewFounder
+	switch {
+	case isSettled || len(oldest.Servers) == 0:
 		return nil
+	case isNewFounder && len(oldest.Servers) == 1:
+		return disks.setClusterID(deriveClusterID(disks.Own, oldest))
+	case found.Base.ConfigurationIndex == 1:
+		return disks.setClusterID(deriveClusterID(s.cfg.Cluster, oldest))
+	default:
+		return disks.setClusterID(guessedIDPrefix + deriveClusterID(s.cfg.Cluster, oldest))
 	}
-	id := deriveClusterID(s.cfg.Cluster, base.Configuration)
-	if base.ConfigurationIndex > 1 {
-		id = guessedIDPrefix + id
-	}
-	return disks.adopt(own, identity{clusterID: id})
 }
 
 // Run serves clients and peers until ctx ends, and then stops cleanly and returns nil. It returns early with
@@ -263,10 +270,25 @@ func (s *Server) Status() (replica.Status, bool) {
 	}
 }
 
+// ClusterID returns the ID of the cluster that the node's directory belongs to, or "" if it has yet to join one.
+func (s *Server) ClusterID() string {
+	if s.cfg.Disks == nil {
+		return ""
+	}
+	return s.cfg.Disks.identity(s.cfg.Replica.ID).clusterID
+}
+
+// mayMove reports whether a peer may be dialled at the address in its handshake. An entry in Config.PeerAddrs is the
+// operator's choice of route, such as a relay, and is never bypassed.
+func (s *Server) mayMove(id raft.ID) bool {
+	_, isOverridden := s.cfg.PeerAddrs[id]
+	return !isOverridden
+}
+
 // ClientAddr returns a server's address for clients, or "" if it is unknown.
 func (s *Server) ClientAddr(id raft.ID) string { return s.peers.ClientAddr(id) }
 
 // Refusal returns the reason that the given peer gave for refusing this node's connections, or "" if it gave none.
 // A peer gives a reason when the handshake shows that the two nodes belong to different clusters, or that one of them
-// has lost data from its disk (see handshake.go).
+// has lost data from its disk (see meeting.go).
 func (s *Server) Refusal(id raft.ID) string { return s.peers.Refusal(id) }

@@ -11,7 +11,7 @@ import (
 )
 
 const formatRemedy = "run the Senkei that wrote it, " +
-	"or remove this server from its cluster and add it again with an empty directory"
+	"or keep the directory, remove this server from its cluster, and add a new one"
 
 // checkFormat returns an error if the directory holds data in a format that this code cannot read. In a new directory,
 // it records the current format.
