@@ -3,6 +3,7 @@
 package processes
 
 import (
+	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -14,19 +15,24 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testport"
 	"senkei/node/api"
 	"senkei/node/raft"
 	"senkei/node/replica"
+	"senkei/node/server"
 )
 
 var operatorSeeds = flag.Int("operator-seeds", 4, "the number of seeds for TestAClusterSurvivesItsOperator")
 
-// mistakes lists what an operator may do to a member. Each mistake leaves a majority intact and running, and ends with
-// the documented repair.
-var mistakes = []struct {
+// A mistake is something that an operator may do to a member. It leaves a majority intact and running, and ends with the
+// documented repair.
+type mistake struct {
 	name string
 	make func(o *operator, victim *node)
-}{
+}
+
+// mistakes lists those that can happen to any cluster.
+var mistakes = []mistake{
 	{"wipes the directory", (*operator).wipeDirectory},
 	{"deletes the database only", (*operator).deleteDatabase},
 	{"restores an old copy", (*operator).restoreOldCopy},
@@ -39,6 +45,17 @@ var mistakes = []struct {
 	{"removes the wrong members", (*operator).removeWrongMembers},
 }
 
+// mistakesAfterJoins lists those for a cluster that one node founded, and the others joined. Its members' addresses are
+// in the log only, and its founder can elect itself.
+var mistakesAfterJoins = []mistake{
+	{"boots a wiped founder out of everybody's reach", (*operator).bootWipedFounderFirst},
+	{"removes a wiped member, which is then restarted", (*operator).restartWipedAndRemoved},
+	{"deletes the write-ahead log", (*operator).deleteWriteAheadLog},
+	{"moves a member while another is down", (*operator).moveWhileOneIsDown},
+	{"gives a member and a new node the wrong --cluster", (*operator).mistypeClusterName},
+	{"leaves two members in dispute over a former one", (*operator).disputeFormerMember},
+}
+
 // Clients write throughout. The cluster must serve them during every mistake, lose no acknowledged write, and end with
 // one state. No intact node may exit. A seed fixes the operator's choices, but not the timing of the processes.
 func TestAClusterSurvivesItsOperator(t *testing.T) {
@@ -47,10 +64,15 @@ func TestAClusterSurvivesItsOperator(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			t.Logf("go test ./node/processes -run '%s$' -operator-seeds %d", t.Name(), seed)
-			o := newOperator(t, rand.New(rand.NewPCG(uint64(seed), 0)))
+			hasSoleFounder := seed%2 == 0
+			o := newOperator(t, rand.New(rand.NewPCG(uint64(seed), 0)), hasSoleFounder)
 
 			for range mistakesPerSeed {
-				mistake, victim := mistakes[o.rand.IntN(len(mistakes))], o.pick(o.nodes)
+				kinds := mistakes
+				if hasSoleFounder && o.rand.IntN(3) > 0 {
+					kinds = mistakesAfterJoins
+				}
+				mistake, victim := kinds[o.rand.IntN(len(kinds))], o.pick(o.nodes)
 				t.Logf("at %s, the operator %s", victim.id, mistake.name)
 				o.writers.ask(o.others(victim)...)
 				mistake.make(o, victim)
@@ -61,6 +83,7 @@ func TestAClusterSurvivesItsOperator(t *testing.T) {
 
 			o.writers.verify()
 			o.awaitAgreement()
+			o.awaitOneClusterID()
 		})
 	}
 }
@@ -72,10 +95,21 @@ type operator struct {
 	writers *load
 }
 
-func newOperator(t *testing.T, random *rand.Rand) *operator {
+func newOperator(t *testing.T, random *rand.Rand, hasSoleFounder bool) *operator {
 	size := []int{3, 3, 5}[random.IntN(3)]
 	margin := []string{"5", "10000"}[random.IntN(2)] // a short log makes nodes catch up from snapshots
-	c := newCluster(t, size, "--snapshot-margin", margin).start()
+	founders := size
+	if hasSoleFounder {
+		founders = 1
+	}
+
+	c := newCluster(t, founders, "--snapshot-margin", margin).start()
+	for len(c.nodes) < size {
+		n := c.add(append(joinFlags(c.nodes), "--snapshot-margin", margin)...)
+		n.start()
+		c.awaitVoters(n)
+	}
+
 	c.writePause = 20 * time.Millisecond
 	return &operator{cluster: c, rand: random, writers: c.load(2)}
 }
@@ -213,7 +247,9 @@ func (o *operator) mountPeersDirectory(victim *node) {
 func (o *operator) mountForeignDirectory(victim *node) {
 	n := o.standIn(victim)
 	n.data, n.args = o.foreignDirectory(victim.id), peersFlags(o.nodes)
-	o.requireRefusal(n, "different clusters", o.others(victim))
+
+	// The sole founder of another cluster looks like our own founder after a wipe.
+	o.requireRefusal(n, "different clusters|it had another disk before", o.others(victim))
 	o.repair(victim)
 }
 
@@ -232,7 +268,10 @@ func (o *operator) growByPeers(victim *node) {
 	victim.args = n.args
 	victim.start()
 	o.requireRefusal(n, "different clusters", o.nodes)
+
+	victim.kill()
 	victim.args = usual
+	victim.start()
 }
 
 func (o *operator) joinTwice(victim *node) {
@@ -281,4 +320,145 @@ func (o *operator) removeWrongMembers(victim *node) {
 
 	o.nodes = append(o.nodes, victim)
 	o.repair(victim)
+}
+
+// requireExit starts a node that must end by itself, and give the reason.
+func (o *operator) requireExit(n *node, reason string) {
+	o.t.Helper()
+	require.NoError(o.t, os.RemoveAll(n.log))
+	n.start()
+	require.Equal(o.t, 1, n.exitCode())
+	require.Regexp(o.t, reason, n.logs())
+}
+
+// transferTo makes a member the leader, although clients are writing.
+func (o *operator) transferTo(n *node, running []*node) {
+	o.t.Helper()
+	await(o.t, func() error {
+		leader, _ := o.awaitLeader(running...)
+		if leader == n {
+			return nil
+		}
+		_, err := leader.open(0).TransferLeadership(o.t.Context(), n.id)
+		return fmt.Errorf("%s does not lead yet: %v", n.id, err)
+	})
+}
+
+// bootWipedFounderFirst lets the founder's stand-in elect itself, and perhaps take a write, before any member can dial
+// it. If the founder has been replaced by now, it wipes the victim instead.
+func (o *operator) bootWipedFounderFirst(victim *node) {
+	founder := o.nodes[0]
+	if founder.id != "n1" {
+		o.wipeDirectory(victim)
+		return
+	}
+	o.writers.ask(o.others(founder)...)
+
+	n := o.standIn(founder)
+	n.peer = testport.Reserve(o.t)
+	n.start()
+	_, theirs := o.awaitLeader(n)
+	_, ours := o.awaitLeader(o.others(founder)...)
+	require.NotEqual(o.t, ours.ClusterID, theirs.ClusterID, "the split is hidden")
+	if o.rand.IntN(2) == 0 {
+		_, err := n.open(writerRetries).Put(o.t.Context(), sharedKey, "split")
+		require.NoError(o.t, err)
+	}
+
+	n.kill()
+	n.peer = founder.peer
+	o.requireExit(n, "it had another disk before")
+	o.requireService(o.others(founder))
+	o.repair(founder)
+}
+
+// restartWipedAndRemoved restarts the wiped node where no witness can reach it.
+func (o *operator) restartWipedAndRemoved(victim *node) {
+	n := o.standIn(victim)
+	o.requireExit(n, "it had another disk before")
+	o.removeMember(victim)
+
+	n.peer = testport.Reserve(o.t)
+	o.requireExit(n, "it had another disk before")
+	o.join()
+}
+
+func (o *operator) deleteWriteAheadLog(victim *node) {
+	n := o.standIn(victim)
+	require.NoError(o.t, os.CopyFS(n.data, os.DirFS(victim.data)))
+	logs, err := filepath.Glob(filepath.Join(n.data, "*.log"))
+	require.NoError(o.t, err)
+	for _, name := range logs {
+		require.NoError(o.t, os.Remove(name))
+	}
+
+	for range 2 { // the first start must not cover up the loss
+		o.requireExit(n, "has lost")
+	}
+	o.requireService(o.others(victim))
+	o.repair(victim)
+}
+
+// moveWhileOneIsDown lets the victim miss the new address of the member that then leads.
+func (o *operator) moveWhileOneIsDown(victim *node) {
+	for len(o.nodes) < 5 { // two members will be down at once
+		o.awaitVoters(o.join())
+	}
+	running := o.others(victim)
+	moved := o.pick(running)
+	staying := slices.DeleteFunc(slices.Clone(running), func(n *node) bool { return n == moved })
+	o.writers.ask(staying...)
+	victim.kill()
+	moved.kill()
+
+	moved.peer, moved.args = testport.Reserve(o.t), joinFlags(staying)
+	if moved.id == "n1" {
+		moved.args = peersFlags([]*node{moved})
+	}
+	client := staying[0].open(0)
+	await(o.t, func() error {
+		_, err := client.AddMember(o.t.Context(), moved.id, moved.peer)
+		return err
+	})
+	moved.start()
+	o.transferTo(moved, running)
+
+	victim.start()
+	o.awaitCaughtUp(victim, moved)
+}
+
+func (o *operator) mistypeClusterName(victim *node) {
+	intact := o.others(victim)
+	victim.kill()
+	for _, n := range []*node{victim, o.add(joinFlags(intact)...)} {
+		usual := n.args
+		n.args = append(slices.Clone(usual), "--cluster", "typo")
+		o.requireRefusal(n, "the same --cluster", intact)
+		n.args = usual
+		n.start()
+	}
+}
+
+// disputeFormerMember leaves the directories as release 6 did, if a replaced machine once started with an empty one. A
+// new member then copies one side's view, and must still follow the other side.
+func (o *operator) disputeFormerMember(victim *node) {
+	other := o.pick(o.others(victim))
+	for _, n := range []*node{other, victim} {
+		o.writers.ask(o.others(n)...)
+		n.kill()
+		disks, err := server.OpenDisks(n.data)
+		require.NoError(o.t, err)
+		disks.Others["former"] = "as seen by " + string(n.id)
+		text, err := json.Marshal(disks)
+		require.NoError(o.t, err)
+		require.NoError(o.t, os.WriteFile(filepath.Join(n.data, "disks.json"), text, 0o644))
+		n.start()
+		o.requireService(o.nodes)
+	}
+
+	o.transferTo(other, o.nodes)
+	joined := o.join()
+	o.awaitVoters(joined)
+	o.transferTo(victim, o.nodes)
+	o.awaitCaughtUp(joined, victim)
 }

@@ -19,7 +19,6 @@ import (
 	"senkei/node/api"
 	"senkei/node/bugs"
 	"senkei/node/replica"
-	"senkei/node/server"
 )
 
 // The newer node has a kind of command that the older one does not know. No write may be lost, no node may
@@ -73,17 +72,20 @@ func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 	}
 }
 
-// awaitOneClusterID waits until all directories store the same cluster ID.
+// awaitOneClusterID waits until all nodes show the same cluster ID, and their version.
 func (c *cluster) awaitOneClusterID() {
 	await(c.t, func() error {
 		ids := map[string]bool{}
 		for _, n := range c.nodes {
-			disks, err := server.OpenDisks(n.data)
-			require.NoError(c.t, err)
-			ids[disks.ClusterID] = true
+			status, err := n.status()
+			if err != nil {
+				return err
+			}
+			require.NotEmpty(c.t, status.Version)
+			ids[status.ClusterID] = true
 		}
 		if len(ids) > 1 || ids[""] {
-			return fmt.Errorf("the directories have the IDs %v", ids)
+			return fmt.Errorf("the nodes have the cluster IDs %v", ids)
 		}
 		return nil
 	})

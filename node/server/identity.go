@@ -201,9 +201,14 @@ func (a identity) hasMetPeers() bool { return len(a.disks) > 1 }
 // isBlank reports whether the directory has neither founded nor joined a cluster.
 func (a identity) isBlank() bool { return a.clusterID == "" && !a.hasMetPeers() }
 
-// agreements returns the servers of which the two identities know the same disk.
-func (a identity) agreements(b identity) []raft.ID {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.disks)), func(id raft.ID) bool { return !a.agreesOn(id, b) })
+// sharesDisk reports whether the two identities know the same disk of any server.
+func (a identity) sharesDisk(b identity) bool {
+	for id := range a.disks {
+		if a.agreesOn(id, b) {
+			return true
+		}
+	}
+	return false
 }
 
 // disagreements returns the servers of which the two identities know different disks.

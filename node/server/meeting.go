@@ -174,7 +174,7 @@ func (m meeting) clusterIDsConflict() bool {
 
 	// A disk that both know outweighs an ID that no peer has confirmed, or that an upgrade had to guess.
 	isInDoubt := !m.ours.hasMetPeers() || m.ours.hasGuessedID() || m.theirs.hasGuessedID()
-	return !isInDoubt || len(m.ours.agreements(m.theirs)) == 0
+	return !isInDoubt || !m.ours.sharesDisk(m.theirs)
 }
 
 // disksConflict reports whether the servers know different disks under one name.
@@ -184,9 +184,9 @@ func (m meeting) disksConflict() bool {
 	}
 
 	// Members can remember different disks of a server that was wiped before its removal. Names are never forgotten,
-	// so that must not divide servers that agree on a current member.
+	// so that must not divide servers that have another disk in common.
 	disputed := m.ours.disagreements(m.theirs)
-	if slices.ContainsFunc(m.ours.agreements(m.theirs), m.isMember) {
+	if m.ours.sharesDisk(m.theirs) {
 		return slices.ContainsFunc(disputed, m.isMember)
 	}
 	return len(disputed) > 0

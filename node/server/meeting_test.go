@@ -112,6 +112,7 @@ func TestEachRowOfTheTableDecidesItsMeetings(t *testing.T) {
 			"a founder of release 6":       {status: newFounder, ours: knowsN2, theirs: side{"", "n3=C"}},
 			"a known member of release 6":  {status: working, ours: knowsN2, peer: "n2", theirs: side{"", "n2=B"}},
 			"a former member is disputed":  {status: grown, ours: side{"ours", "n1=A n2=B n9=F"}, theirs: side{"ours", "n2=B n3=C n9=G"}},
+			"while we are still joining":   {status: blank, ours: side{"ours", "n1=A n2=B n9=F"}, theirs: side{"ours", "n2=B n3=C n9=G"}},
 			"our --cluster was corrected":  {status: working, ours: knowsN2, theirs: side{deriveClusterID("prod", three), "n3=C"}},
 			"its --cluster was corrected":  {status: newFounder, ours: knowsNobody, theirs: side{"theirs", "n1=A n2=B n3=C"}},
 		}},
