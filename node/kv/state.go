@@ -7,6 +7,22 @@ func (s *State) Apply(c Change) {
 	s.Sessions = applyToMap(s.Sessions, c.Sessions)
 }
 
+// Bytes returns the size of the items and sessions that the change stores.
+func (c Change) Bytes() int {
+	bytes := 0
+	for key, item := range c.Items {
+		if item != nil {
+			bytes += len(key) + len(item.Value)
+		}
+	}
+	for client, session := range c.Sessions {
+		if session != nil {
+			bytes += (&SessionRecord{client, *session}).size()
+		}
+	}
+	return bytes
+}
+
 // Add adds the items and sessions of a snapshot chunk to s. It does not change s.Applied.
 func (s *State) Add(c Chunk) {
 	if s.Items == nil {

@@ -80,6 +80,9 @@ const (
 	//
 	// A single message or request that is larger than the bound is still accepted.
 	RoundBytesMax = 256 << 10
+	// ApplyBytesMax bounds the stored bytes that a replica touches while it applies one batch of committed entries
+	// (see kv.Store.Work). The entry that exceeds the bound ends the batch.
+	ApplyBytesMax = 16 << 20
 	// BacklogBytesMax bounds the total size of the keys and values that watches hold until their clients read
 	// them. It leaves room for four of the largest batches of events.
 	BacklogBytesMax = 4 * EventBytesMax

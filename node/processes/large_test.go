@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
@@ -54,11 +53,6 @@ func TestLargeBurstCausesNoElection(t *testing.T) {
 	require.Zero(t, doubtful.Load())
 	require.Positive(t, taken.Load())
 	for _, n := range c.nodes {
-		proc, err := procfs.NewProc(n.cmd.Process.Pid)
-		require.NoError(t, err)
-		status, err := proc.NewStatus()
-		require.NoError(t, err)
-		t.Logf("%s has held %d MB at most", n.id, status.VmHWM>>20)
-		require.Less(t, status.VmHWM, uint64(1<<30))
+		require.Less(t, n.peakMemory(), uint64(1<<30))
 	}
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -16,7 +17,9 @@ import (
 // together (group commit).
 //
 // Apply effects are deferred, because the state on disk is read only after a restart, when the log can replay the rest.
-// A session or a key that changes many times meanwhile is then written once.
+// A session or a key that changes many times meanwhile is then written once. While the queue holds changes, later
+// changes and compactions stay deferred, where they can be merged. So however slow the disk is, their memory is
+// bounded by a few copies of the state.
 type diskWriter struct {
 	storage storage.Store
 	writer  storage.Writer // storage, wrapped for metrics
@@ -26,13 +29,17 @@ type diskWriter struct {
 	durable chan uint64
 	failed  chan error
 
-	mu            sync.Mutex
-	deferred      []replica.Effect // the Apply effects that are not yet in queue
-	deferredBytes int              // the size of their keys and values
-	queue         []replica.Effect // Persist, Stage, Compact and Apply
-	ready         chan struct{}    // wakes run() when effects have been queued
-	closed        chan struct{}    // closed to tell run() to return
-	ended         chan struct{}    // closed when run() has returned
+	mu               sync.Mutex
+	deferred         []replica.Effect // the Apply effects that are not yet in queue
+	deferredCompact  replica.Effect   // the Compact effect that must follow them, or nil
+	deferredBytes    int              // the size of their changes
+	mergedBytes      int              // deferredBytes after the latest merge
+	queue            []replica.Effect // Persist, Stage, Compact and Apply
+	hasQueuedChanges bool             // whether queue holds an Apply effect
+
+	ready  chan struct{} // wakes run() when effects have been queued
+	closed chan struct{} // closed to tell run() to return
+	ended  chan struct{} // closed when run() has returned
 }
 
 // applyInterval is how often the deferred Apply effects are written, at the least.
@@ -51,19 +58,14 @@ func (d *diskWriter) write(effects ...replica.Effect) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range effects {
-		if apply, is := e.(replica.Apply); is {
-			d.deferred = append(d.deferred, e)
-			d.deferredBytes += changeBytes(apply.Change)
-			continue
-		}
-
-		// Log entries may overtake changes of the state. A compaction or a snapshot may not.
-		if p, is := e.(replica.Persist); !is || p.Install != nil {
-			d.queueDeferred()
-		}
-		d.queue = append(d.queue, e)
+		d.add(e)
 	}
-	if d.deferredBytes > limits.GroupBytesMax {
+
+	// Merging takes time for every key, so wait until the changes have doubled since the last merge.
+	if d.deferredBytes > 2*d.mergedBytes+limits.GroupBytesMax {
+		d.mergeDeferred()
+	}
+	if d.deferredBytes > limits.GroupBytesMax && !d.hasQueuedChanges {
 		d.queueDeferred()
 	}
 
@@ -75,21 +77,58 @@ func (d *diskWriter) write(effects ...replica.Effect) {
 	}
 }
 
-// changeBytes returns the size of the keys and values that a change stores.
-func changeBytes(c kv.Change) int {
-	bytes := 0
-	for key, item := range c.Items {
-		if item != nil {
-			bytes += len(key) + len(item.Value)
+// add defers or queues one effect. The caller must hold d.mu.
+func (d *diskWriter) add(e replica.Effect) {
+	// Log entries may overtake changes of the state. A compaction or a snapshot may not.
+	switch effect := e.(type) {
+	case replica.Apply:
+		d.deferred = append(d.deferred, e)
+		d.deferredBytes += effect.Change.Bytes()
+		return
+	case replica.Compact:
+		if d.hasQueuedChanges {
+			d.deferredCompact = e // it includes any earlier compaction
+			return
+		}
+		d.queueDeferred()
+	case replica.Persist:
+		if effect.Install != nil {
+			d.queueDeferred()
+		}
+	default:
+		d.queueDeferred()
+	}
+	d.queue = append(d.queue, e)
+}
+
+// mergeDeferred frees the values that later changes have overwritten. It moves all items and sessions to the last
+// deferred change, and leaves only their indices to the others. No crash can reveal that, because storage.WriteAll
+// writes consecutive changes atomically. The caller must hold d.mu.
+func (d *diskWriter) mergeDeferred() {
+	all := kv.Change{Items: map[string]*kv.Item{}, Sessions: map[string]*kv.Session{}}
+	for i, e := range d.deferred {
+		change := e.(replica.Apply).Change
+		all.Applied = change.Applied
+		if change.Items != nil || change.Sessions != nil {
+			maps.Copy(all.Items, change.Items)
+			maps.Copy(all.Sessions, change.Sessions)
+			d.deferred[i] = replica.Apply{Change: kv.Change{Applied: change.Applied}}
 		}
 	}
-	return bytes
+
+	d.deferred[len(d.deferred)-1] = replica.Apply{Change: all}
+	d.mergedBytes = all.Bytes()
+	d.deferredBytes = d.mergedBytes
 }
 
 // queueDeferred moves the deferred effects to the queue. The caller must hold d.mu.
 func (d *diskWriter) queueDeferred() {
+	d.hasQueuedChanges = d.hasQueuedChanges || len(d.deferred) > 0
 	d.queue = append(d.queue, d.deferred...)
-	d.deferred, d.deferredBytes = nil, 0
+	if d.deferredCompact != nil {
+		d.queue = append(d.queue, d.deferredCompact)
+	}
+	d.deferred, d.deferredCompact, d.deferredBytes, d.mergedBytes = nil, nil, 0, 0
 }
 
 func (d *diskWriter) take(withDeferred bool) []replica.Effect {
@@ -99,7 +138,7 @@ func (d *diskWriter) take(withDeferred bool) []replica.Effect {
 		d.queueDeferred()
 	}
 	queue := d.queue
-	d.queue = nil
+	d.queue, d.hasQueuedChanges = nil, false
 	return queue
 }
 

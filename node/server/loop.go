@@ -26,9 +26,18 @@ const inputsMax = 1024
 func (s *Server) loop(ctx context.Context) error {
 	ticker := time.NewTicker(replica.TickInterval(s.cfg.Replica.HeartbeatInterval))
 	defer ticker.Stop()
+	alwaysReady := make(chan struct{})
+	close(alwaysReady)
 	var r round
 	for {
 		r.reset(s.replica.Full())
+
+		// While committed entries wait to be applied, step the replica even without an input.
+		var backlog <-chan struct{}
+		if s.replica.HasBacklog() {
+			backlog = alwaysReady
+		}
+
 		select {
 		case <-ctx.Done():
 			return nil
@@ -50,6 +59,7 @@ func (s *Server) loop(ctx context.Context) error {
 			r.add(knows, 0)
 		case <-ticker.C:
 			r.add(replica.Tick{}, 0)
+		case <-backlog:
 		}
 		s.drain(&r, ticker.C)
 		s.execute(s.replica.Step(s.now(), r.inputs...))
