@@ -428,15 +428,17 @@ func (o *operator) moveWhileOneIsDown(victim *node) {
 }
 
 func (o *operator) mistypeClusterName(victim *node) {
-	intact := o.others(victim)
-	victim.kill()
-	for _, n := range []*node{victim, o.add(joinFlags(intact)...)} {
+	startTwice := func(n *node) {
 		usual := n.args
 		n.args = append(slices.Clone(usual), "--cluster", "typo")
-		o.requireRefusal(n, "the same --cluster", intact)
+		o.requireRefusal(n, "the same --cluster", o.others(n))
 		n.args = usual
 		n.start()
 	}
+
+	victim.kill()
+	startTwice(victim)
+	startTwice(o.add(joinFlags(o.nodes)...))
 }
 
 // disputeFormerMember leaves the directories as release 6 did, if a replaced machine once started with an empty one. A
