@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -46,7 +45,7 @@ func Main(args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	// A second signal ends the process at once.
 	context.AfterFunc(ctx, stop)
-	return run(ctx, args, os.Stdout, os.Stderr)
+	return supervise(ctx, os.Stderr, func(ctx context.Context) int { return run(ctx, args, os.Stdout, os.Stderr) })
 }
 
 // run executes the command and returns the exit code.
@@ -67,6 +66,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if given.forceNewCluster {
+				requireCleanStop(cmd.Context(), stopGrace)
 				return forceNewCluster(&given, stdout)
 			}
 			cfg, err := given.toConfig()
@@ -122,6 +122,8 @@ func serve(ctx context.Context, cfg config, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	requireCleanStop(ctx, 2*cfg.server.Replica.ElectionTimeout+stopGrace)
+
 	joining, stop := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	if len(cfg.join) > 0 {
@@ -161,27 +163,6 @@ func openServer(cfg config) (*server.Server, error) {
 		cfg.server.Clients = tls.NewListener(cfg.server.Clients, cfg.clientTLS)
 	}
 	return server.New(cfg.server)
-}
-
-// hasFile reports whether a directory has a file whose name matches the pattern.
-func hasFile(dir, pattern string) bool {
-	matches, _ := fs.Glob(os.DirFS(dir), pattern) // only a malformed pattern is an error
-	return len(matches) > 0
-}
-
-// hasDatabase reports whether a directory holds a Pebble database. Opening the storage would create one.
-func hasDatabase(dir string) bool { return hasFile(dir, "MANIFEST-*") }
-
-// checkWhole returns an error if a member's data directory has lost its database, but not its identity.
-func checkWhole(dir string) error {
-	if hasDatabase(dir) || !hasFile(dir, "disks.json") {
-		return nil
-	}
-	disks, err := server.OpenDisks(dir)
-	if err != nil {
-		return err
-	}
-	return disks.CheckUnused()
 }
 
 // newJoiner returns a joiner for the cluster that --join names.

@@ -38,9 +38,19 @@ func forceNewCluster(f *flags, stdout io.Writer) error {
 		return usageError{err}
 	}
 
-	if !hasDatabase(f.dataDir) {
+	found, err := pebble.Inspect(f.dataDir, nil)
+	if err != nil {
+		return err
+	}
+	if found.Blank {
 		return fmt.Errorf("found no data of a node in %s: give the --data of a surviving node", f.dataDir)
 	}
+	if found.Loss != "" {
+		if err := acceptLoss(f.dataDir, found); err != nil {
+			return err
+		}
+	}
+
 	store, err := pebble.Open(f.dataDir, pebble.Options{})
 	if err != nil {
 		return err
@@ -52,6 +62,9 @@ func forceNewCluster(f *flags, stdout io.Writer) error {
 
 	recovery, err := server.ForceNewCluster(survivor, store, disks)
 	if err = errors.Join(err, store.Close()); err != nil {
+		return err
+	}
+	if err := forgetLoss(f.dataDir); err != nil {
 		return err
 	}
 	printRecovery(stdout, recovery)
@@ -74,6 +87,6 @@ func printRecovery(w io.Writer, r server.Recovery) {
 Next:
   1. Stop all other nodes of the old cluster. A majority of them would go on serving the old data.
   2. Start this node without --force-new-cluster, and with --peers %s=%s.
-  3. Add nodes with --join and empty directories.
+  3. Add nodes with --join and new directories.
 `, id, r.Survivor.Addr)
 }

@@ -5,6 +5,7 @@ package processes
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -50,6 +51,54 @@ func TestFullDiskStopsNodeUntilSpaceIsFreed(t *testing.T) {
 			t.Logf("%d values fitted on the disk", len(filled))
 		})
 	}
+}
+
+func TestAStartOnAFullDiskEndsAndLosesNothing(t *testing.T) {
+	dir := t.TempDir()
+	resize := mount(t, dir, "4m")
+	c := newCluster(t, 1)
+	n := c.nodes[0]
+	n.data = filepath.Join(dir, "data")
+	filler := filepath.Join(dir, "filler")
+	requireFailedStart := func() {
+		require.ErrorIs(t, os.WriteFile(filler, make([]byte, 64<<20), 0o644), unix.ENOSPC)
+		n.start()
+		require.Equal(t, 1, n.exitCode(), n.logTail())
+		require.Regexp(t, "senkei-node: .*no space left on device$", n.logTail())
+		require.NoError(t, os.Remove(filler))
+	}
+
+	requireFailedStart()
+	resize("48m")
+	n.start()
+	c.awaitLeader(n)
+	_, err := n.open(writerRetries).Put(t.Context(), "x", "1")
+	require.NoError(t, err)
+	n.kill()
+
+	requireFailedStart()
+	n.start()
+	c.awaitLeader(n)
+	reply, err := n.open(writerRetries).Get(t.Context(), "x")
+	require.NoError(t, err)
+	require.Equal(t, "1", reply.Value)
+}
+
+func TestSIGTERMEndsAStartThatHangs(t *testing.T) {
+	n := newCluster(t, 1).nodes[0]
+	require.NoError(t, os.MkdirAll(n.data, 0o755))
+	fifo := filepath.Join(n.data, "disks.json")
+	require.NoError(t, unix.Mkfifo(fifo, 0o644))
+	n.start()
+
+	// The FIFO opens for writing once the node reads it. The node then waits for its contents.
+	var writer *os.File
+	await(t, func() (err error) {
+		writer, err = os.OpenFile(fifo, os.O_WRONLY|unix.O_NONBLOCK, 0)
+		return err
+	})
+	defer writer.Close()
+	n.stop()
 }
 
 // mount mounts a tmpfs on dir, and returns a function that resizes it. It must be called before

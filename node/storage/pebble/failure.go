@@ -27,7 +27,7 @@ func newFailure(dir string, logger *slog.Logger) *failure {
 	return &failure{dir: dir, logger: logger, first: make(chan error, 1)}
 }
 
-// report records a failure. It logs the first one at once, because Pebble may panic before any caller sees
+// report records a failure. It logs the first one at once, because the disk may hang before any caller sees
 // the error.
 func (f *failure) report(err error) {
 	f.mu.Lock()
@@ -55,8 +55,7 @@ func (f *failure) guard(action func() error) error {
 	if err := action(); err != nil {
 		f.report(err)
 	}
-	// A nil result does not prove success. When a sync fails, Pebble calls its logger's Fatalf and expects the
-	// process to exit. Our Fatalf only records the error, so Pebble carries on and returns nil.
+	// A nil result does not prove success, because Pebble does not learn of failed writes (see watchedFS).
 	return f.get()
 }
 

@@ -3,10 +3,7 @@ package pebble
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -42,7 +39,7 @@ func newBrokenFS(match func(op errorfs.Op) bool) *brokenFS {
 	return b
 }
 
-// injected is the text of errorfs.ErrInjected, which Pebble's Fatalf does not wrap.
+// injected is the text of errorfs.ErrInjected.
 const injected = "injected error"
 
 func isLog(op errorfs.Op) bool { return filepath.Ext(op.Path) == ".log" }
@@ -124,29 +121,20 @@ func awaitDisk(s storage.Store, err error) error {
 	return s.Persist([]replica.Persist{{Hard: &raft.HardState{Term: 9}}})
 }
 
-// TestFailedUnsyncedWriteExitsWithReason reruns itself in a child process, because Pebble may panic
-// on such a failure.
-func TestFailedUnsyncedWriteExitsWithReason(t *testing.T) {
-	const child = "STORAGE_TEST_CHILD"
-	if os.Getenv(child) == "" {
-		command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-		command.Env = append(os.Environ(), child+"=1")
-		output, err := command.CombinedOutput()
-		require.Error(t, err, "%s", output)
-		require.Contains(t, string(output), `msg="disk failed" dir=data err="injected error"`)
-		require.NotContains(t, string(output), "still running")
-		return
-	}
+func TestAFailedUnsyncedWriteIsLoggedAndFailsALaterCall(t *testing.T) {
+	var log bytes.Buffer
 	fs := newBrokenFS(isLog)
-	s, err := Open("data", Options{FS: fs, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))})
+	s, err := Open("data", Options{FS: fs, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	require.NoError(t, err)
 	require.NoError(t, s.Persist(storagetest.Persist(storagetest.Entries(1, 1, 3))))
+
 	fs.broken.Store(true)
 	for index := uint64(1); index <= 3; index++ {
 		_ = s.Apply([]kv.Change{storagetest.Put(index, "k", strings.Repeat("v", limits.ValueBytesMax))})
 	}
-	require.NoError(t, s.Persist(storagetest.Persist(storagetest.Entries(4, 1, 1))))
-	fmt.Println("still running")
+	require.ErrorIs(t, s.Persist(storagetest.Persist(storagetest.Entries(4, 1, 1))), errorfs.ErrInjected)
+	require.ErrorIs(t, s.Close(), errorfs.ErrInjected)
+	require.Contains(t, log.String(), `msg="disk failed" dir=data err="injected error"`)
 }
 
 func TestAFailedFlushInTheBackgroundStopsTheStore(t *testing.T) {

@@ -1,6 +1,7 @@
 package pebble
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -21,6 +22,7 @@ import (
 // calls to Persist hang too.
 type Store struct {
 	db      *pebble.DB
+	fs      *watchedFS
 	failure *failure
 	extent  storage.Extent
 }
@@ -33,21 +35,28 @@ type Options struct {
 	Logger *slog.Logger // receives Pebble's errors; nil discards them
 }
 
-// Open opens the store in dir, and creates it if necessary. It returns an error if the directory is already open, or
-// was written in an unsupported format.
+// Open opens the store in dir, and creates it if necessary. It returns an error if the directory is already open, was
+// written in an unsupported format, or cannot be written. It does not notice every lost file; see [Inspect].
 func Open(dir string, opts Options) (*Store, error) {
 	failure := newFailure(dir, opts.Logger)
 	if opts.FS == nil {
 		opts.FS = vfs.Default
 	}
-	db, err := pebble.Open(dir, pebbleOptions(watchedFS{FS: opts.FS, report: failure.report}, failure))
+	fs := &watchedFS{FS: opts.FS, failure: failure}
+	db, err := pebble.Open(dir, pebbleOptions(fs, failure))
 	if errors.Is(err, syscall.EAGAIN) { // the directory's lock is held
 		return nil, fmt.Errorf("open storage in %s: %w; another process is using the directory, so stop it first", dir, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open storage in %s: %w", dir, err)
+		// An error that follows a disk failure is only its consequence.
+		return nil, cmp.Or(failure.get(), fmt.Errorf("open storage in %s: %w", dir, err))
 	}
-	p := &Store{db: db, failure: failure}
+
+	p := &Store{db: db, fs: fs, failure: failure}
+	if err := failure.get(); err != nil {
+		_ = p.Close() // it returns the same error
+		return nil, fmt.Errorf("open: %w", err)
+	}
 	if err := p.checkFormat(); err != nil {
 		_ = p.Close() // nothing was written that closing could lose
 		return nil, fmt.Errorf("open storage in %s: %w", dir, err)
@@ -196,6 +205,7 @@ func (p *Store) Close() error {
 		p.failure.report(err)
 	}
 	if err := p.failure.get(); err != nil {
+		p.fs.removeUnlisted()
 		return fmt.Errorf("close: %w", err)
 	}
 	return nil

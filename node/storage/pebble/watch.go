@@ -1,69 +1,152 @@
 package pebble
 
-import "github.com/cockroachdb/pebble/v2/vfs"
+import (
+	"path/filepath"
+	"strings"
+	"sync"
 
-// watchedFS wraps a file system, and calls report for every failed write or sync before Pebble sees the error.
-// We cannot rely on Pebble to pass these errors on. For some it panics with a message that omits the cause, and
-// for others it retries in the background.
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// watchedFS wraps a file system, and hides failed writes from Pebble, which cannot cope with them. For some it panics,
+// and others it retries for ever. After a failed change of its manifest, it may even delete files that it still needs.
+//
+// The first error goes to failure instead, where every call of the store looks for it. From then on, watchedFS discards
+// all writes and reports success. So Pebble finishes its work and can be closed, while the directory stays as if the
+// process had been killed at the moment of the failure.
 type watchedFS struct {
 	vfs.FS
-	report func(error)
+	failure *failure
+
+	mu sync.Mutex
+	// unlisted holds the tables created since the last write to a manifest. No manifest can refer to them.
+	unlisted []string
 }
 
-func (fs watchedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return fs.watch(fs.FS.Create(name, category))
+// change carries out a change of the disk and records its error, unless the disk has already failed.
+func (fs *watchedFS) change(action func() error) {
+	_ = fs.failure.guard(action) // the store's caller gets the error
 }
 
-func (fs watchedFS) OpenReadWrite(
+func (fs *watchedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	return fs.openForWrite(name, func() (vfs.File, error) {
+		if filepath.Ext(name) == ".sst" {
+			fs.mu.Lock()
+			fs.unlisted = append(fs.unlisted, name)
+			fs.mu.Unlock()
+		}
+		return fs.FS.Create(name, category)
+	})
+}
+
+func (fs *watchedFS) OpenReadWrite(
 	name string, category vfs.DiskWriteCategory, opts ...vfs.OpenOption,
 ) (vfs.File, error) {
-	return fs.watch(fs.FS.OpenReadWrite(name, category, opts...))
+	return fs.openForWrite(name, func() (vfs.File, error) { return fs.FS.OpenReadWrite(name, category, opts...) })
 }
 
-func (fs watchedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	return fs.watch(fs.FS.ReuseForWrite(oldname, newname, category))
+func (fs *watchedFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	return fs.openForWrite(newname, func() (vfs.File, error) { return fs.FS.ReuseForWrite(oldname, newname, category) })
 }
 
-func (fs watchedFS) OpenDir(name string) (vfs.File, error) { return fs.watch(fs.FS.OpenDir(name)) }
+// openForWrite returns the file that open opens. If the disk has failed, it returns a stand-in.
+func (fs *watchedFS) openForWrite(name string, open func() (vfs.File, error)) (vfs.File, error) {
+	var file vfs.File
+	fs.change(func() error {
+		opened, err := open()
+		if err == nil {
+			file = opened
+		}
+		return err
+	})
+	if file == nil {
+		file, _ = vfs.NewMem().Create("discarded", vfs.WriteCategoryUnspecified) // cannot fail
+	}
+	return watchedFile{File: file, fs: fs, isManifest: strings.HasPrefix(fs.PathBase(name), manifestPrefix)}, nil
+}
 
-// Unwrap returns the wrapped file system, as Pebble's own wrappers do.
-func (fs watchedFS) Unwrap() vfs.FS { return fs.FS }
-
-func (fs watchedFS) watch(f vfs.File, err error) (vfs.File, error) {
+func (fs *watchedFS) OpenDir(name string) (vfs.File, error) {
+	dir, err := fs.FS.OpenDir(name)
 	if err != nil {
 		return nil, err
 	}
-	return watchedFile{File: f, report: fs.report}, nil
+	return watchedFile{File: dir, fs: fs}, nil
 }
 
-// watchedFile is a file of a watchedFS. It passes each error from a write or a sync to the report function.
+func (fs *watchedFS) Rename(oldname, newname string) error {
+	fs.change(func() error { return fs.FS.Rename(oldname, newname) })
+	return nil
+}
+
+// Remove passes its error on, because a file that stays behind does no harm.
+func (fs *watchedFS) Remove(name string) error {
+	if fs.failure.get() != nil {
+		return nil
+	}
+	return fs.FS.Remove(name)
+}
+
+// Unwrap returns the wrapped file system, as Pebble's own wrappers do.
+func (fs *watchedFS) Unwrap() vfs.FS { return fs.FS }
+
+// removeUnlisted removes the output of the flush or compaction that a failure interrupted. Pebble does so only after
+// a successful start, so each failed start on a full disk would use up the space that the operator has freed so far.
+// The database must be closed.
+func (fs *watchedFS) removeUnlisted() {
+	for _, name := range fs.unlisted {
+		_ = fs.FS.Remove(name) // best effort: the disk has failed
+	}
+}
+
+// watchedFile is a file of a watchedFS. Its writes and syncs never return an error.
 type watchedFile struct {
 	vfs.File
-	report func(error)
+	fs         *watchedFS
+	isManifest bool
 }
 
 func (f watchedFile) Write(p []byte) (int, error) {
-	n, err := f.File.Write(p)
-	return n, f.check(err)
+	f.fs.change(func() error {
+		if f.isManifest {
+			f.fs.mu.Lock()
+			f.fs.unlisted = nil
+			f.fs.mu.Unlock()
+		}
+		_, err := f.File.Write(p)
+		return err
+	})
+	return len(p), nil
 }
 
 func (f watchedFile) WriteAt(p []byte, offset int64) (int, error) {
-	n, err := f.File.WriteAt(p, offset)
-	return n, f.check(err)
+	f.fs.change(func() error {
+		_, err := f.File.WriteAt(p, offset)
+		return err
+	})
+	return len(p), nil
 }
 
-func (f watchedFile) Sync() error { return f.check(f.File.Sync()) }
-
-func (f watchedFile) SyncData() error { return f.check(f.File.SyncData()) }
-
-func (f watchedFile) SyncTo(length int64) (fullSync bool, err error) {
-	fullSync, err = f.File.SyncTo(length)
-	return fullSync, f.check(err)
+func (f watchedFile) Sync() error {
+	f.fs.change(f.File.Sync)
+	return nil
 }
 
-func (f watchedFile) check(err error) error {
-	if err != nil {
-		f.report(err)
+func (f watchedFile) SyncData() error {
+	f.fs.change(f.File.SyncData)
+	return nil
+}
+
+func (f watchedFile) SyncTo(length int64) (fullSync bool, _ error) {
+	f.fs.change(func() (err error) {
+		fullSync, err = f.File.SyncTo(length)
+		return err
+	})
+	return fullSync, nil
+}
+
+func (f watchedFile) Close() error {
+	if err := f.File.Close(); err != nil {
+		f.fs.failure.report(err)
 	}
-	return err
+	return nil
 }
