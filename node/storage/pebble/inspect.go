@@ -29,9 +29,10 @@ import (
 // Later it starts a new log for each memtable. It closes the previous log first, which leaves a trailer in it.
 
 const (
-	manifestPrefix = "MANIFEST-"
-	optionsPrefix  = "OPTIONS-"
-	firstSeqNum    = 10 // the sequence number of a database's first write
+	manifestPrefix       = "MANIFEST-"
+	manifestMarkerPrefix = "marker.manifest."
+	optionsPrefix        = "OPTIONS-"
+	firstSeqNum          = 10 // the sequence number of a database's first write
 )
 
 // Inspection describes a directory before it is opened.
@@ -76,7 +77,7 @@ func inspect(dir string, fs vfs.FS) (Inspection, error) {
 	wasOpened := desc.OptionsFilename != ""
 	switch {
 	case !desc.Exists && (wasOpened || len(logs) > 0 || desc.FormatMajorVersion != pebble.FormatDefault):
-		return Inspection{}, missingFile("marker.manifest.*")
+		return Inspection{}, missingFile(manifestMarkerPrefix + "*")
 	case !desc.Exists:
 		return Inspection{Blank: true}, nil
 	case wasOpened && desc.FormatMajorVersion == pebble.FormatDefault:

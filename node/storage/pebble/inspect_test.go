@@ -49,13 +49,7 @@ func TestACrashAtAnyMomentIsNotTakenForALoss(t *testing.T) {
 		for _, percent := range []int{0, 50, 100} {
 			left := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: rng})
 			found, err := Inspect("data", left)
-			if err != nil {
-				// Unlike a journal, this disk may keep a new marker without the manifest that was created before it.
-				assert.ErrorContains(t, err, "its file MANIFEST-")
-				_, err = Open("data", Options{FS: left})
-				assert.ErrorContains(t, err, "could not open manifest")
-				continue
-			}
+			assert.NoError(t, err, "%s", left)
 			assert.Empty(t, found.Loss, "%s", left)
 			assert.False(t, hasWrites && found.Blank, "%s", left)
 		}

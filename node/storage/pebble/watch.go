@@ -1,6 +1,7 @@
 package pebble
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -29,6 +30,7 @@ func (fs *watchedFS) change(action func() error) {
 }
 
 func (fs *watchedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	fs.syncBeforeMarker(name)
 	return fs.openForWrite(name, func() (vfs.File, error) {
 		if filepath.Ext(name) == ".sst" {
 			fs.mu.Lock()
@@ -80,10 +82,27 @@ func (fs *watchedFS) Rename(oldname, newname string) error {
 
 // Remove passes its error on, because a file that stays behind does no harm.
 func (fs *watchedFS) Remove(name string) error {
+	fs.syncBeforeMarker(name)
 	if fs.failure.get() != nil {
 		return nil
 	}
 	return fs.FS.Remove(name)
+}
+
+// syncBeforeMarker syncs the directory if the file is the marker that names the current manifest. Pebble creates a
+// manifest, creates its marker and removes the old marker, with no sync in between. POSIX lets a power cut keep any of
+// these steps without the earlier ones, and the directory would then look as if it had lost a file.
+func (fs *watchedFS) syncBeforeMarker(name string) {
+	if !strings.HasPrefix(fs.PathBase(name), manifestMarkerPrefix) {
+		return
+	}
+	fs.change(func() error {
+		dir, err := fs.FS.OpenDir(fs.PathDir(name))
+		if err != nil {
+			return err
+		}
+		return errors.Join(dir.Sync(), dir.Close())
+	})
 }
 
 // Unwrap returns the wrapped file system, as Pebble's own wrappers do.
