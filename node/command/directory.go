@@ -6,18 +6,18 @@ import (
 	"os"
 	"path/filepath"
 
+	"senkei/node/internal/pebbledir"
 	"senkei/node/server"
-	"senkei/node/storage/pebble"
 )
 
-// lossFileName is the file that holds [pebble.Inspection.Loss] while --force-new-cluster works on a directory that has
+// lossFileName is the file that holds [pebbledir.Inspection.Loss] while --force-new-cluster works on a directory that has
 // lost writes. Opening the storage removes all other signs of the loss, and the recovery may fail after that.
 const lossFileName = "lost-writes"
 
 // checkWhole returns an error if a data directory has lost writes. Its node has forgotten votes and entries, yet its
 // peers would recognize the disk's name and trust it. checkWhole changes nothing, so it refuses every later start too.
 func checkWhole(dir string) error {
-	found, err := pebble.Inspect(dir, nil)
+	found, err := pebbledir.Inspect(dir, nil)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func checkWhole(dir string) error {
 }
 
 // lostLogError returns the refusal for a directory that has lost writes.
-func lostLogError(dir, cause string, found pebble.Inspection) error {
+func lostLogError(dir, cause string, found pebbledir.Inspection) error {
 	remedy := "bring the missing files back, or replace this server by a new one"
 	if !found.Blank {
 		remedy += "; if no other server has the data, --force-new-cluster keeps what is left"
@@ -52,7 +52,7 @@ func lostLogError(dir, cause string, found pebble.Inspection) error {
 }
 
 // acceptLoss prepares a directory that has lost writes for --force-new-cluster. It deletes nothing.
-func acceptLoss(dir string, found pebble.Inspection) error {
+func acceptLoss(dir string, found pebbledir.Inspection) error {
 	// The file need not be synced: only its name matters, and Pebble syncs the directory with its first change.
 	if err := os.WriteFile(filepath.Join(dir, lossFileName), []byte(found.Loss), 0o644); err != nil {
 		_ = forgetLoss(dir) // the other signs are still there, and the missing files may yet come back

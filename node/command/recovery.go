@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"senkei/node/internal/pebbledir"
 	"senkei/node/raft"
 	"senkei/node/server"
 	"senkei/node/storage/pebble"
@@ -38,7 +39,7 @@ func forceNewCluster(f *flags, stdout io.Writer) error {
 		return usageError{err}
 	}
 
-	found, err := pebble.Inspect(f.dataDir, nil)
+	found, err := pebbledir.Inspect(f.dataDir, nil)
 	if err != nil {
 		return err
 	}

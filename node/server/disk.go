@@ -173,10 +173,19 @@ func (d *diskWriter) close() error {
 	defer hangs.Stop()
 	select {
 	case <-d.ended:
-		return d.storage.Close()
 	case <-hangs.C:
 		// The pending writes were never acknowledged to anyone, so it is safe to exit without them.
 		return fmt.Errorf("the disk did not finish its last write within %v", closeTimeout)
+	}
+
+	// Closing syncs the storage, so it can hang too.
+	closed := make(chan error, 1)
+	go func() { closed <- d.storage.Close() }()
+	select {
+	case err := <-closed:
+		return err
+	case <-hangs.C:
+		return fmt.Errorf("the storage did not close within %v", closeTimeout)
 	}
 }
 

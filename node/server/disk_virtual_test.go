@@ -155,3 +155,19 @@ func TestChangesOfTheStateAreDeferredButPrecedeACompaction(t *testing.T) {
 		require.Equal(t, uint64(2), s.applied)
 	})
 }
+
+// slowToClose is a store whose Close outlasts closeTimeout.
+type slowToClose struct{ *memory.Store }
+
+func (slowToClose) Close() error {
+	time.Sleep(2 * closeTimeout)
+	return nil
+}
+
+func TestAServerEndsAlthoughItsStorageDoesNotClose(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		v.adjust = func(cfg *Config) { cfg.Storage = slowToClose{memory.New()} }
+		require.ErrorContains(t, v.startAll()[0].stop(), "the storage did not close")
+		time.Sleep(2 * closeTimeout)
+	})
+}

@@ -12,6 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"senkei/node/internal/pebbledir"
 )
 
 // list returns the sorted paths of the store's files that match a pattern.
@@ -28,7 +30,7 @@ func list(t *testing.T, fs vfs.FS, pattern string) (paths []string) {
 
 func requireNoLoss(t *testing.T, fs vfs.FS) {
 	t.Helper()
-	found, err := Inspect("data", fs)
+	found, err := pebbledir.Inspect("data", fs)
 	require.NoError(t, err, "%s", fs)
 	require.Empty(t, found.Loss, "%s", fs)
 }
@@ -48,7 +50,7 @@ func TestACrashAtAnyMomentIsNotTakenForALoss(t *testing.T) {
 		hasWrites := acknowledged.Load() > 0
 		for _, percent := range []int{0, 50, 100} {
 			left := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: rng})
-			found, err := Inspect("data", left)
+			found, err := pebbledir.Inspect("data", left)
 			assert.NoError(t, err, "%s", left)
 			assert.Empty(t, found.Loss, "%s", left)
 			assert.False(t, hasWrites && found.Blank, "%s", left)
@@ -132,7 +134,7 @@ func TestLostLogsAreNoticed(t *testing.T) {
 				}
 			}
 
-			found, err := Inspect("data", fs)
+			found, err := pebbledir.Inspect("data", fs)
 			require.NoError(t, err)
 			require.Equal(t, c.loss == "", found.Loss == "", found.Loss)
 			require.Contains(t, found.Loss, c.loss)
@@ -151,7 +153,7 @@ func TestAMissingMarkerOrManifestIsAnError(t *testing.T) {
 		for _, path := range list(t, fs, pattern) {
 			require.NoError(t, fs.Remove(path))
 		}
-		_, err := Inspect("data", fs)
+		_, err := pebbledir.Inspect("data", fs)
 		require.ErrorContains(t, err, "its file "+want)
 	}
 }

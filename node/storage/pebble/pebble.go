@@ -36,7 +36,7 @@ type Options struct {
 }
 
 // Open opens the store in dir, and creates it if necessary. It returns an error if the directory is already open, was
-// written in an unsupported format, or cannot be written. It does not notice every lost file; see [Inspect].
+// written in an unsupported format, or cannot be written. It does not notice every lost file.
 func Open(dir string, opts Options) (*Store, error) {
 	failure := newFailure(dir, opts.Logger)
 	if opts.FS == nil {

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"senkei/node/internal/pebbledir"
 )
 
 // watchedFS wraps a file system, and hides failed writes from Pebble, which cannot cope with them. For some it panics,
@@ -64,7 +66,7 @@ func (fs *watchedFS) openForWrite(name string, open func() (vfs.File, error)) (v
 	if file == nil {
 		file, _ = vfs.NewMem().Create("discarded", vfs.WriteCategoryUnspecified) // cannot fail
 	}
-	return watchedFile{File: file, fs: fs, isManifest: strings.HasPrefix(fs.PathBase(name), manifestPrefix)}, nil
+	return watchedFile{File: file, fs: fs, isManifest: strings.HasPrefix(fs.PathBase(name), pebbledir.ManifestPrefix)}, nil
 }
 
 func (fs *watchedFS) OpenDir(name string) (vfs.File, error) {
@@ -93,7 +95,7 @@ func (fs *watchedFS) Remove(name string) error {
 // manifest, creates its marker and removes the old marker, with no sync in between. POSIX lets a power cut keep any of
 // these steps without the earlier ones, and the directory would then look as if it had lost a file.
 func (fs *watchedFS) syncBeforeMarker(name string) {
-	if !strings.HasPrefix(fs.PathBase(name), manifestMarkerPrefix) {
+	if !strings.HasPrefix(fs.PathBase(name), pebbledir.ManifestMarkerPrefix) {
 		return
 	}
 	fs.change(func() error {

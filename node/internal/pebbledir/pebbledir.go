@@ -1,4 +1,15 @@
-package pebble
+// Package pebbledir finds out whether files were deleted from a Pebble database. Pebble itself notices a missing table.
+// But it takes a missing write-ahead log for one without writes, and a missing marker for an order to create a new
+// database.
+//
+// The rules must accept whatever a crash leaves behind. They rely on the order of Pebble's steps when it opens a
+// database, in which each new file gets a higher number than all before it:
+//  1. It flushes the old logs to tables, and records that in a new manifest. From now on, it may delete those logs.
+//  2. It creates a new log.
+//  3. It writes a new OPTIONS file.
+//
+// Later it starts a new log for each memtable. It closes the previous log first, which leaves a trailer in it.
+package pebbledir
 
 import (
 	"encoding/binary"
@@ -17,27 +28,19 @@ import (
 	"github.com/cockroachdb/pebble/v2/wal"
 )
 
-// This file finds out whether files were deleted from a database. Pebble itself notices a missing table. But it takes a
-// missing write-ahead log for one without writes, and a missing marker for an order to create a new database.
-//
-// The rules must accept whatever a crash leaves behind. They rely on the order of Pebble's steps when it opens a
-// database, in which each new file gets a higher number than all before it:
-//  1. It flushes the old logs to tables, and records that in a new manifest. From now on, it may delete those logs.
-//  2. It creates a new log.
-//  3. It writes a new OPTIONS file.
-//
-// Later it starts a new log for each memtable. It closes the previous log first, which leaves a trailer in it.
-
+// The names of Pebble's files begin with these prefixes.
 const (
-	manifestPrefix       = "MANIFEST-"
-	manifestMarkerPrefix = "marker.manifest."
+	ManifestPrefix       = "MANIFEST-"
+	ManifestMarkerPrefix = "marker.manifest."
 	optionsPrefix        = "OPTIONS-"
-	firstSeqNum          = 10 // the sequence number of a database's first write
 )
+
+// firstSeqNum is the sequence number of a database's first write.
+const firstSeqNum = 10
 
 // Inspection describes a directory before it is opened.
 type Inspection struct {
-	// Blank is true if no write is left. That is never so for an intact directory that [Open] has opened before.
+	// Blank is true if no write is left. That is never so for an intact directory that the store has opened before.
 	Blank bool
 	// Loss says which write-ahead log has lost writes. It is empty if there is no sign of a loss.
 	Loss string
@@ -46,8 +49,8 @@ type Inspection struct {
 	Orphans []string
 }
 
-// Inspect looks for signs that dir has lost files, and changes nothing. It must precede [Open], which would remove the
-// signs. It returns an error if the directory cannot be opened without harm.
+// Inspect looks for signs that dir has lost files, and changes nothing. Call it first, because opening the
+// database would remove the signs. It returns an error if the directory cannot be opened without harm.
 //
 // Inspect cannot notice the loss of the latest writes if the files that are left form an earlier state of the directory.
 func Inspect(dir string, fs vfs.FS) (Inspection, error) {
@@ -77,7 +80,7 @@ func inspect(dir string, fs vfs.FS) (Inspection, error) {
 	wasOpened := desc.OptionsFilename != ""
 	switch {
 	case !desc.Exists && (wasOpened || len(logs) > 0 || desc.FormatMajorVersion != pebble.FormatDefault):
-		return Inspection{}, missingFile(manifestMarkerPrefix + "*")
+		return Inspection{}, missingFile(ManifestMarkerPrefix + "*")
 	case !desc.Exists:
 		return Inspection{Blank: true}, nil
 	case wasOpened && desc.FormatMajorVersion == pebble.FormatDefault:
@@ -210,7 +213,7 @@ func readManifest(fs vfs.FS, path string) (manifest, error) {
 	}
 	defer func() { _ = file.Close() }() // it was only read
 
-	m := manifest{number: fileNumber(fs, path, manifestPrefix)}
+	m := manifest{number: fileNumber(fs, path, ManifestPrefix)}
 	for records := record.NewReader(file, 0); ; {
 		var edit []byte
 		r, err := records.Next()
