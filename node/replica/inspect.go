@@ -42,6 +42,8 @@ type View struct {
 	StateBytes   int          // the size of the state
 	Copies       int          // extra copies of the state, held to send or receive a snapshot
 	Tracked      int          // total size of the maps and slices that track requests, to detect leaks
+	HasBacklog   bool         // see [Replica.HasBacklog]
+	IsThrottled  bool         // the backlog is so large that the server takes no new entries
 }
 
 // Look overwrites v with the replica's current state.
@@ -50,6 +52,7 @@ func (r *Replica) Look(v *View) {
 	v.Round, v.Transferring = r.raft.Round(), r.raft.Transferring()
 	v.Sending, _ = r.raft.Streaming()
 	v.StateBytes = r.store.SnapshotBytes()
+	v.HasBacklog, v.IsThrottled = r.HasBacklog(), r.isBacklogFull()
 	v.Copies = 0
 	if r.outgoing != nil {
 		v.Copies++

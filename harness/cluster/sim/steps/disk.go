@@ -72,6 +72,10 @@ func (j *Judge) checkWrites() {
 			a.base = e.Meta
 		}
 	}
+
+	// A server may spread a large backlog over several steps, if each of them makes progress.
+	applicable := min(a.Commit, a.Stable)
+	isCatchingUp := a.HasBacklog && j.before.Applied < a.Applied && a.Applied < applicable
 	switch {
 	case a.FirstIndex != a.base.Index+1:
 		j.fail(ruleSizeLimits, "keeps its log from entry %d on, but its disk from entry %d on",
@@ -82,7 +86,7 @@ func (j *Judge) checkWrites() {
 	case a.Stable != stable && !(j.batched && d.rewritten):
 		j.fail(ruleWriteSchedule, "believes its log is durable up to entry %d, but its disk confirmed entry %d",
 			a.Stable, stable)
-	case a.Applied != min(a.Commit, a.Stable):
+	case a.Applied != applicable && !isCatchingUp:
 		j.fail(ruleWriteSchedule, "has applied entry %d, although %d is committed and %d is durable",
 			a.Applied, a.Commit, a.Stable)
 	case a.SnapshotsInstalled != d.installed:

@@ -47,8 +47,12 @@ func (j *Judge) handleAppend(m *raft.Message) {
 		reply.Index, reply.LogTerm = b.lastPossibleMatch(m.Index, m.LogTerm)
 	} else {
 		j.expectEarlyReply(reply)
-		end := m.Index + uint64(len(m.Entries))
-		if len(m.Entries) > 0 && end > b.base.Index && !b.holds(end, m.Entries[len(m.Entries)-1].Term) {
+		entries := m.Entries
+		if b.IsThrottled {
+			entries = nil
+		}
+		end := m.Index + uint64(len(entries))
+		if len(entries) > 0 && end > b.base.Index && !b.holds(end, entries[len(entries)-1].Term) {
 			last = end
 		}
 		reply.Match = max(end, b.base.Index)

@@ -2,6 +2,7 @@ package steps
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -171,6 +172,31 @@ func TestCorrectServersBreakNoRule(t *testing.T) {
 	require.NotZero(t, installed)
 }
 
+func TestAServerMayApplyABacklogInSeveralSteps(t *testing.T) {
+	hadBacklog := false
+	s := newScenario(t, distortion{view: func(v *view) { hadBacklog = hadBacklog || v.HasBacklog }})
+	write := func(c kv.Command) {
+		s.ask(raft.Leader, replica.Request{Command: c})
+		s.run(50 * time.Millisecond)
+	}
+	s.run(time.Second)
+
+	// This transaction is a whole batch by itself, so the entry after it must wait.
+	rewriteAll := &kv.Txn{}
+	for _, key := range "abcdefghij" {
+		write(kv.Command{Op: kv.Put, Key: string(key), Value: strings.Repeat("v", limits.ValueBytesMax-1)})
+		rewriteAll.Then = append(rewriteAll.Then, kv.TxnOp{Op: kv.Append, Key: string(key), Value: "v"})
+	}
+	s.cut = s.firstInRole(raft.Follower)
+	write(kv.Command{Op: kv.Transact, Txn: rewriteAll})
+	write(kv.Command{Op: kv.Put, Key: "next"})
+	s.cut = raft.None
+	s.run(time.Second)
+
+	require.True(t, hadBacklog)
+	require.Nil(t, s.breach)
+}
+
 // distortMessages changes the messages of a type; change returns false to hide one.
 func distortMessages(kind raft.MessageType, change func(*raft.Message) bool) distortion {
 	return distortion{effect: func(e replica.Effect) replica.Effect {
@@ -227,6 +253,10 @@ func TestEachDistortionBreaksItsRule(t *testing.T) {
 			distortion{config: func(c *replica.Config) { c.RequestTimeout /= 2 }}},
 		"too little room for requests": {ruleOverload,
 			distortion{config: func(c *replica.Config) { c.Bounds.Open = 5 }}},
+		"a backlog that does not shrink": {ruleWriteSchedule,
+			distortion{view: func(v *view) { v.HasBacklog, v.Applied = true, 1 }}},
+		"entries taken despite a full backlog": {ruleFollowerReplies,
+			distortion{view: func(v *view) { v.IsThrottled = true }}},
 		"entries taken for durable": {ruleWriteSchedule,
 			distortion{view: func(v *view) { v.Stable = v.LastIndex }}},
 		"a write of nothing": {ruleNoRedundantIO, distortion{effect: func(e replica.Effect) replica.Effect {
