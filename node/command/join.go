@@ -80,7 +80,7 @@ func (j joiner) run(ctx context.Context) {
 			j.server.MarkNotMember()
 			level, message = slog.LevelError, err.Error()
 		case err != nil:
-			message = fmt.Sprintf("has not joined yet, and asks the client ports in --join again: %v", err)
+			message = fmt.Sprintf("knows no leader yet, and asks the client ports in --join again: %v", err)
 		}
 		if message != lastLogged[m.addr] {
 			j.log.Log(ctx, level, message, "asked", m.addr)

@@ -53,11 +53,11 @@ func (s *Server) checkAcknowledged(from raft.ID, m transport.Memory) error {
 // stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness. It records the
 // loss on the disk, because there may be no witness after a restart.
 func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
-	loss := fmt.Errorf("server %q reports that this server has lost Raft state: %s; "+
-		"so %s must not vote or serve, and will not start on this directory again: "+
-		"bring the disk back, or remove the server from the cluster and add a new one under another name; "+
-		"never restore a backup; if no majority is left, or %[1]q is left over from an earlier cluster, "+
-		`see "Data directories" in senkei help api`,
+	loss := fmt.Errorf("server %q reports that this server has lost Raft state: %s. "+
+		"So %s must not vote or serve, and no server will start on this directory again. "+
+		"Either bring the disk back, or remove the server from the cluster and add a new one, "+
+		"with a new --id and a new --data. Never put a backup in its place. "+
+		`If no majority is left, or %[1]q is from an earlier cluster, see "Data directories" in senkei help api`,
 		witness, reason, s.cfg.Replica.ID)
 	if !s.dataLossErr.CompareAndSwap(nil, &loss) {
 		return loss
@@ -78,7 +78,7 @@ const redialWait = time.Second
 // had joined it, it would otherwise elect itself, and serve an empty store.
 func (s *Server) awaitWitnesses(ctx context.Context) {
 	status := s.status.Load()
-	if s.cfg.Disks == nil || !isSoleFounder(status) || !isNew(status) {
+	if s.cfg.Disks == nil || !isSoleFounder(status) || hasSeenElection(status) {
 		return
 	}
 	select {

@@ -76,7 +76,7 @@ func (s *Server) meet(from raft.ID, hello transport.Memory) error {
 	switch rule := m.decide(); rule.action {
 	case admit:
 		return s.cfg.Disks.adopt(own, theirs)
-	case retire:
+	case stopAsWiped:
 		return s.stopForDataLoss(from, "it had another disk before")
 	default:
 		return m.refusal(rule)

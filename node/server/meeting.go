@@ -21,7 +21,9 @@ import (
 //	{n3: C}           n3 is a founder that starts late. Admit it, and remember C.
 //	{n2: B, n3: C}    n3 has met our n2, so it is one of us. Admit it.
 //	{n2: X, n3: C}    n3 has met another n2, so it comes from another cluster. Refuse it.
-//	{n1: X, n3: C}    n3 has met another n1. If we hold no data, we were wiped: stop. Otherwise refuse n3.
+//	{n1: X, n3: C}    n3 has met another n1. Either we were wiped, or n3 is left over from an earlier cluster.
+//
+// In the last case, n3 is a witness: a peer that remembers another disk for us. If we believe it, we stop for good.
 //
 // Each of two clusters with the same founders began with a majority of them. Majorities overlap, so there is a
 // founder on whose disk the two disagree.
@@ -40,9 +42,9 @@ type meeting struct {
 type action int
 
 const (
-	refuse action = iota // close the connection, and carry on
-	admit                // deliver the peer's messages, and adopt its identity
-	retire               // believe that we were wiped: record the loss, and stop
+	refuse      action = iota // close the connection, and carry on
+	admit                     // deliver the peer's messages, and adopt its identity
+	stopAsWiped               // believe that we were wiped: record the loss, and stop
 )
 
 // A rule is one row of [meetingRules].
@@ -57,7 +59,7 @@ type rule struct {
 
 // foreignRemedy ends the refusal of a server of another cluster. Both servers log the refusal, and neither knows which
 // of them has the good data, so it must not advise deleting any.
-const foreignRemedy = "keep both directories, compare the servers' /status, and stop the one that does not belong here " +
+const foreignRemedy = "keep both directories, find out which one has your data, and stop the other server " +
 	`(see "Data directories" in senkei help api)`
 
 // meetingRules says who meets whom, and what happens. The first row that applies decides.
@@ -72,17 +74,19 @@ var meetingRules = []rule{
 
 	{"servers that know each other", meeting.haveMet, admit, ""},
 
-	// The peer may remember another disk for us. Then either we were wiped, or the peer is left over from an earlier
-	// cluster. A leftover must not stop a working cluster, so only these witnesses are believed.
-	{"a member that knew our old disk", meeting.isMemberWitness, retire, ""},
-	{"a witness while we hold no data", meeting.isWitnessBeforeAnyData, retire, ""},
-	{"a witness from the cluster that we founded", meeting.isWitnessOfSoleFounder, retire, ""},
+	// A leftover of an earlier cluster must not stop a working one, so only these witnesses are believed.
+	{"a member that knew our old disk", meeting.isMemberWitness, stopAsWiped, ""},
+	{"a witness while we hold no data", meeting.isWitnessBeforeAnyData, stopAsWiped, ""},
+	{"a witness from the cluster that we founded", meeting.isWitnessOfSoleFounder, stopAsWiped, ""},
 
-	{"a cluster that has not added us", meeting.hasNoClaimOnUs, refuse,
+	{"a cluster that has not added us", meeting.isBlankAndUnlisted, refuse,
 		"server %[2]q is new, and the cluster of %[1]q has not added it"},
 	{"another cluster ID", meeting.clusterIDsConflict, refuse,
 		"servers %[1]q and %[2]q belong to different clusters (IDs %[3]q and %[4]q), " +
 			"as their directories began with different --cluster or --peers, or with --force-new-cluster: " + foreignRemedy},
+	{"any other witness", meeting.peerIsWitness, refuse,
+		"server %[1]q knew another disk of %[2]q, so %[2]q was wiped or its name was used before, " +
+			"or the two have directories of different clusters: " + foreignRemedy},
 	{"the same names on other disks", meeting.disksConflict, refuse,
 		"servers %[1]q and %[2]q belong to different clusters, " +
 			"which were set up with the same names on different disks: " + foreignRemedy},
@@ -119,19 +123,19 @@ func (m meeting) haveMet() bool { return m.knowsPeer() && m.ours.agreesOn(m.us, 
 
 func (m meeting) knowsPeer() bool { return m.ours.agreesOn(m.peer, m.theirs) }
 
-// peerKnewAnotherDisk reports whether the peer remembers another disk for this server.
-func (m meeting) peerKnewAnotherDisk() bool { return m.ours.disagreesOn(m.us, m.theirs) }
+// peerIsWitness reports whether the peer remembers another disk for this server.
+func (m meeting) peerIsWitness() bool { return m.ours.disagreesOn(m.us, m.theirs) }
 
-// isMemberWitness reports whether a member that we know says that we were wiped. A wiped server can have got this far
-// with the help of a member that never met its old disk.
+// isMemberWitness reports whether a member that we know says that we were wiped. A wiped server may already hold
+// data, from a member that never saw its old disk.
 func (m meeting) isMemberWitness() bool {
-	return m.peerKnewAnotherDisk() && m.peerListsUs && m.isMember(m.peer) && m.knowsPeer()
+	return m.peerIsWitness() && m.peerListsUs && m.isMember(m.peer) && m.knowsPeer()
 }
 
 // isWitnessBeforeAnyData reports whether a stranger says that we were wiped, and stopping would cost no data. A wiped
 // server remembers nobody, so it has to believe a stranger.
 func (m meeting) isWitnessBeforeAnyData() bool {
-	if !m.peerKnewAnotherDisk() || !m.peerListsUs || !isUnused(m.status) {
+	if !m.peerIsWitness() || !m.peerListsUs || !holdsNoData(m.status) {
 		return false
 	}
 
@@ -142,22 +146,22 @@ func (m meeting) isWitnessBeforeAnyData() bool {
 }
 
 // isWitnessOfSoleFounder reports whether we have founded a cluster alone, and so did our predecessor on the disk that
-// the peer remembers. An unchanged command line then explains our cluster, so the peer is believed even if we have
-// taken writes, or were removed.
+// the peer remembers. We were then probably restarted with the same --peers on an empty directory, so the peer is
+// believed even if we have taken writes, or were removed.
 func (m meeting) isWitnessOfSoleFounder() bool {
-	if !m.peerKnewAnotherDisk() || !isSoleFounder(m.status) {
+	if !m.peerIsWitness() || !isSoleFounder(m.status) {
 		return false
 	}
 
-	// Release 7 derived a sole founder's ID from the cluster's name, like any other.
+	// A sole founder derives the cluster ID from its disk's name. In release 7, it used the cluster's name.
 	alone := m.status.Configuration
 	return m.theirs.clusterID == deriveClusterID(m.theirs.disks[m.us], alone) ||
 		m.theirs.clusterID == deriveClusterID(m.clusterName, alone)
 }
 
-// hasNoClaimOnUs reports whether we are blank, and the peer does not list us. A cluster keeps dialling its former
-// members for a while, and a new server at such an address may be about to join another cluster.
-func (m meeting) hasNoClaimOnUs() bool { return m.ours.isBlank() && !m.peerListsUs }
+// isBlankAndUnlisted reports whether we have neither founded nor joined a cluster, and the peer does not list us. A
+// cluster keeps dialling its former members for a while, and a new server at such an address may be meant for another.
+func (m meeting) isBlankAndUnlisted() bool { return m.ours.isBlank() && !m.peerListsUs }
 
 // clusterIDsConflict reports whether the cluster IDs differ, and nothing explains the difference.
 func (m meeting) clusterIDsConflict() bool {
@@ -167,22 +171,20 @@ func (m meeting) clusterIDsConflict() bool {
 
 	// If the operator has corrected --cluster since we founded the cluster, a founder that has yet to meet us derives
 	// its ID from the new name.
-	isFounder := m.status.ConfigurationIndex == 1 && m.isMember(m.peer)
+	isFounder := hasFoundingConfiguration(m.status) && m.isMember(m.peer)
 	if isFounder && m.theirs.clusterID == deriveClusterID(m.clusterName, m.status.Configuration) {
 		return false
 	}
 
-	// A disk that both know outweighs an ID that no peer has confirmed, or that an upgrade had to guess.
+	// An ID may be wrong if no peer has confirmed it, or if an upgrade had to guess it (see guessedIDPrefix). A disk that
+	// both servers know then outweighs it.
 	isInDoubt := !m.ours.hasMetPeers() || m.ours.hasGuessedID() || m.theirs.hasGuessedID()
-	return !isInDoubt || !m.ours.sharesDisk(m.theirs)
+	isOutweighed := isInDoubt && m.ours.sharesDisk(m.theirs)
+	return !isOutweighed
 }
 
 // disksConflict reports whether the servers know different disks under one name.
 func (m meeting) disksConflict() bool {
-	if m.peerKnewAnotherDisk() {
-		return true
-	}
-
 	// Members can remember different disks of a server that was wiped before its removal. Names are never forgotten,
 	// so that must not divide servers that have another disk in common.
 	disputed := m.ours.disagreements(m.theirs)
@@ -193,13 +195,14 @@ func (m meeting) disksConflict() bool {
 }
 
 // isUnexpectedWithoutID reports whether the peer runs release 6 or older, and could come from anywhere. It is expected
-// if we know its disk, or if it is a member that we have had no chance to meet.
+// if we know its disk, or if it is a member.
 func (m meeting) isUnexpectedWithoutID() bool {
 	if m.theirs.clusterID != "" || m.ours.clusterID == "" || m.knowsPeer() {
 		return false
 	}
 
-	missedFounding := m.status.ConfigurationIndex == 1 && !isNew(m.status)
+	// But founders start together. One that first appears after an election may have come from another cluster.
+	missedFounding := hasFoundingConfiguration(m.status) && hasSeenElection(m.status)
 	return !m.isMember(m.peer) || missedFounding
 }
 
@@ -209,16 +212,19 @@ func (m meeting) isMember(id raft.ID) bool {
 	return found
 }
 
-// isNew reports whether a server has yet to see an election. Founders begin in term 1.
-func isNew(status *replica.Status) bool { return status.Term <= 1 }
+// hasSeenElection reports whether a server has left term 1, in which founders begin.
+func hasSeenElection(status *replica.Status) bool { return status.Term > 1 }
 
-// isUnused reports whether a server holds no data: its store is empty, and its log has no room for more than the
-// founding configuration and one entry from each election.
-func isUnused(status *replica.Status) bool {
+// hasFoundingConfiguration reports whether a server's members are still the founders.
+func hasFoundingConfiguration(status *replica.Status) bool { return status.ConfigurationIndex == 1 }
+
+// holdsNoData reports whether a server's store is empty, and its log is no longer than the founding configuration and
+// one entry from each election.
+func holdsNoData(status *replica.Status) bool {
 	return status.ConfigurationIndex <= 1 && status.LastIndex <= status.Term && status.StoreBytes == 0
 }
 
 // isSoleFounder reports whether a server has founded a cluster alone, which nobody has joined since.
 func isSoleFounder(status *replica.Status) bool {
-	return status.ConfigurationIndex == 1 && len(status.Configuration.Servers) == 1
+	return hasFoundingConfiguration(status) && len(status.Configuration.Servers) == 1
 }

@@ -57,16 +57,16 @@ func TestEachRowOfTheTableDecidesItsMeetings(t *testing.T) {
 			"one of which is too old": {status: working, ours: knowsN2, peer: "n2", theirs: side{"", "n1=A n2=B"}},
 		}},
 
-		"a member that knew our old disk": {retire, map[string]example{
+		"a member that knew our old disk": {stopAsWiped, map[string]example{
 			"after we took data": {status: working, ours: knowsN2, peer: "n2", theirs: side{"ours", "n1=X n2=B"}},
 		}},
-		"a witness while we hold no data": {retire, map[string]example{
+		"a witness while we hold no data": {stopAsWiped, map[string]example{
 			"a leader, to a blank server":   {status: blank, ours: side{"", "n1=A"}, theirs: side{"ours", "n1=X n3=C"}, leads: true},
 			"a fellow founder":              {status: newFounder, ours: knowsNobody, theirs: side{"ours", "n1=X n3=C"}},
 			"after a wiped majority elects": {status: elected, ours: knowsN2, theirs: side{"ours", "n1=X n2=Y n3=C"}},
 			"anybody, to a sole founder":    {status: aloneUnused, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}},
 		}},
-		"a witness from the cluster that we founded": {retire, map[string]example{
+		"a witness from the cluster that we founded": {stopAsWiped, map[string]example{
 			"after we took writes": {status: alone, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}},
 			"after our removal":    {status: aloneUnused, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}, unlisted: true},
 			"founded by release 7": {status: alone, ours: knowsNobody, theirs: side{deriveClusterID("prod", one), "n1=X n3=C"}},
@@ -88,15 +88,17 @@ func TestEachRowOfTheTableDecidesItsMeetings(t *testing.T) {
 				status: aloneUnused, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}, unlisted: true,
 			},
 		}},
-		"the same names on other disks": {refuse, map[string]example{
-			"a member is disputed":                 {status: working, ours: knowsN2, theirs: side{"ours", "n2=Y n3=C"}},
-			"although another is agreed on":        {status: working, ours: knowsN2, theirs: side{"ours", "n1=A n2=Y n3=C"}},
-			"a former member is all that we share": {status: grown, ours: side{"ours", "n1=A n9=F"}, theirs: side{"ours", "n3=C n9=G"}},
+		"any other witness": {refuse, map[string]example{
 			"a leftover accuses a working cluster": {status: working, ours: knowsN2, theirs: side{"ours", "n1=X n3=C"}, leads: true},
 			"or one whose keys are all deleted":    {status: emptied, ours: knowsN2, theirs: side{"ours", "n1=X n3=C"}, leads: true},
 			"an accuser that is no member":         {status: working, ours: knowsN2, peer: "n4", theirs: side{"ours", "n1=X n2=B n4=D"}},
 			"an accuser of release 6":              {status: working, ours: knowsN2, theirs: side{"", "n1=X n3=C"}},
 			"a follower accuses a blank server":    {status: blank, ours: side{"", "n1=A"}, theirs: side{"theirs", "n1=X n3=C"}},
+		}},
+		"the same names on other disks": {refuse, map[string]example{
+			"a member is disputed":                 {status: working, ours: knowsN2, theirs: side{"ours", "n2=Y n3=C"}},
+			"although another is agreed on":        {status: working, ours: knowsN2, theirs: side{"ours", "n1=A n2=Y n3=C"}},
+			"a former member is all that we share": {status: grown, ours: side{"ours", "n1=A n9=F"}, theirs: side{"ours", "n3=C n9=G"}},
 		}},
 		"a stranger without a cluster ID": {refuse, map[string]example{
 			"it is no member":        {status: working, ours: knowsN2, peer: "n4", theirs: side{"", "n4=D"}},

@@ -110,7 +110,7 @@ func (s *Server) start() error {
 	}
 	status := s.replica.Status()
 	s.status.Store(&status)
-	s.log.Info("starts", "servers", found.Base.Configuration, "peer-listen", s.cfg.Peers.Addr().String(),
+	s.log.Info("starts", "servers", status.Configuration, "peer-listen", s.cfg.Peers.Addr().String(),
 		"client-listen", s.cfg.Clients.Addr().String(), "term", found.Hard.Term, "base", found.Base.Index,
 		"entries", len(found.Entries), "applied", found.State.Applied, "keys", len(found.State.Items))
 	s.peers, err = transport.New(s.cfg.Peers, transport.Config{
