@@ -25,18 +25,26 @@ func checkWhole(dir string) error {
 		return lostLogError(dir, found.Loss, found)
 	}
 	if loss, err := os.ReadFile(filepath.Join(dir, lossFileName)); err == nil {
-		return lostLogError(dir, fmt.Sprintf("--force-new-cluster found that %s, and did not finish", loss), found)
+		return fmt.Errorf("the directory %s has lost its log, or a part of it: --force-new-cluster found that %s, "+
+			"and did not finish; run it again, or replace this server by a new one", dir, loss)
 	}
 
-	// The storage gets its first write before the directory gets an identity, even on a node that has yet to join.
-	if _, err := os.Stat(filepath.Join(dir, "disks.json")); !found.Blank || errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(dir, "disks.json")); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	disks, err := server.OpenDisks(dir)
 	if err != nil {
 		return err
 	}
-	if disks.CheckUnused() != nil {
+
+	// The server would refuse too, but only after the storage has numbered its files anew. If the operator then copied
+	// the good directory into this one, the empty database would look like the newer of the two.
+	if disks.DataLoss != "" {
+		return errors.New(disks.DataLoss)
+	}
+
+	// The storage gets its first write before the directory gets an identity, even on a node that has yet to join.
+	if found.Blank && disks.CheckUnused() != nil {
 		return lostLogError(dir, "its disks.json is that of a member, but its database is missing or empty", found)
 	}
 	return nil

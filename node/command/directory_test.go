@@ -112,3 +112,16 @@ func TestARecoverySetsAsideTheLogsAfterALostOne(t *testing.T) {
 	require.FileExists(t, logs[2]+".orphan")
 	require.NoError(t, checkWhole(dir))
 }
+
+func TestAStartAfterARecordedLossLeavesTheDatabaseAlone(t *testing.T) {
+	dir := memberDirectory(t, 1)
+	identity := `{"own": "A", "others": {}, "data_loss": "it had another disk before"}`
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "disks.json"), []byte(identity), 0o644))
+	before := glob(t, dir, "*")
+
+	var stderr strings.Builder
+	args := []string{"--id", "n1", "--data", dir, "--peers=n1=127.0.0.1:1"}
+	require.Equal(t, exitFailed, run(t.Context(), args, io.Discard, &stderr))
+	require.Contains(t, stderr.String(), "it had another disk before")
+	require.Equal(t, before, glob(t, dir, "*"))
+}

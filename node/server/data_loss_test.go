@@ -229,6 +229,7 @@ func TestHandshakeCarriesPerPeerMemory(t *testing.T) {
 
 		want := transport.Memory{
 			Own: "mine", Commands: commands, ClusterID: s.cfg.Disks.ClusterID, Disks: `{"n1":"mine","n2":"two"}`, Unlisted: true,
+			AtListedAddr: true,
 		}
 		require.Equal(t, want, s.handshakeFor("n4"))
 		want.Yours, want.Term, want.Acknowledged, want.Unlisted = "two", 5, 7, false

@@ -28,6 +28,8 @@ func (s *Server) handshakeFor(peer raft.ID) transport.Memory {
 	m.ClusterID, m.Disks = ours.clusterID, ours.encodeDisks(status.Configuration)
 	_, isMember := status.Configuration.Find(peer)
 	m.Unlisted = !isMember
+	listed, isListed := status.Configuration.Find(s.cfg.Replica.ID)
+	m.AtListedAddr = isListed && listed.Addr == s.cfg.PeerAdvertise
 
 	for _, p := range status.Peers {
 		if p.ID == peer {

@@ -175,3 +175,21 @@ func TestAHandshakeHasRoomForTheMembersOfAnOldCluster(t *testing.T) {
 	require.LessOrEqual(t, len(encoded), limits.HelloBytesMax/2)
 	require.Contains(t, encoded, `"z":"Z"`)
 }
+
+func TestACopyOfAMemberAtAnotherAddressGetsNoEntries(t *testing.T) {
+	runVirtual(t, 3, func(t *testing.T, v *virtualCluster) {
+		v.adjust = func(cfg *Config) { cfg.Disks = openDisks(t, t.TempDir()) }
+		servers := v.startAll()
+		leader, original := servers[0], servers[1]
+		require.NoError(t, original.stop())
+
+		v.adjust = func(cfg *Config) {
+			require.NoError(t, cfg.Peers.Close())
+			cfg.Disks, cfg.Peers, cfg.PeerAdvertise = original.cfg.Disks, v.network.Listen("elsewhere"), "elsewhere"
+		}
+		backup := v.start(original.is().ID, virtualDiskOf(original.store.Clone()))
+		require.Nil(t, leader.put("x"))
+		advanceTime(5 * time.Second)
+		require.Equal(t, original.is().LastIndex, backup.is().LastIndex)
+	})
+}

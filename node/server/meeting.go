@@ -153,6 +153,11 @@ func (m meeting) isWitnessOfSoleFounder() bool {
 		return false
 	}
 
+	// A guessed ID hides the founders. Believe such a peer at least if its cluster still counts on us.
+	if m.theirs.hasGuessedID() {
+		return m.peerListsUs
+	}
+
 	// A sole founder derives the cluster ID from its disk's name. In release 7, it used the cluster's name.
 	alone := m.status.Configuration
 	return m.theirs.clusterID == deriveClusterID(m.theirs.disks[m.us], alone) ||

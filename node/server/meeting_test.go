@@ -69,6 +69,7 @@ func TestEachRowOfTheTableDecidesItsMeetings(t *testing.T) {
 		"a witness from the cluster that we founded": {stopAsWiped, map[string]example{
 			"after we took writes": {status: alone, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}},
 			"after our removal":    {status: aloneUnused, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}, unlisted: true},
+			"founded by release 6": {status: alone, ours: knowsNobody, theirs: side{"upgraded-x", "n1=X n3=C"}},
 			"founded by release 7": {status: alone, ours: knowsNobody, theirs: side{deriveClusterID("prod", one), "n1=X n3=C"}},
 		}},
 
@@ -76,14 +77,15 @@ func TestEachRowOfTheTableDecidesItsMeetings(t *testing.T) {
 			"it dials a former member": {status: blank, ours: side{"", "n1=A"}, theirs: side{"theirs", "n1=X n3=C"}, unlisted: true, leads: true},
 		}},
 		"another cluster ID": {refuse, map[string]example{
-			"other founders":                     {status: working, ours: knowsN2, theirs: side{"theirs", "n3=C"}},
-			"a stranger that has seen our disk":  {status: working, ours: knowsN2, theirs: side{"theirs", "n1=A n3=C"}},
-			"an upgraded stranger":               {status: working, ours: knowsN2, theirs: side{"upgraded-x", "n3=C"}},
-			"a stranger, before we have an ID":   {status: grown, ours: side{"", "n1=A n2=B"}, theirs: side{"theirs", "n3=C"}},
-			"an accuser with other founders":     {status: newFounder, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}},
-			"an accuser of a cluster of one":     {status: alone, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}, leads: true},
-			"the cluster that we recovered from": {status: recovered, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}, leads: true},
-			"a leftover, once others joined us":  {status: grown, ours: knowsN2, theirs: side{foundedByX, "n1=X n3=C"}},
+			"other founders":                      {status: working, ours: knowsN2, theirs: side{"theirs", "n3=C"}},
+			"a stranger that has seen our disk":   {status: working, ours: knowsN2, theirs: side{"theirs", "n1=A n3=C"}},
+			"an upgraded stranger":                {status: working, ours: knowsN2, theirs: side{"upgraded-x", "n3=C"}},
+			"a stranger, before we have an ID":    {status: grown, ours: side{"", "n1=A n2=B"}, theirs: side{"theirs", "n3=C"}},
+			"an upgraded cluster that removed us": {status: alone, ours: knowsNobody, theirs: side{"upgraded-x", "n1=X n3=C"}, unlisted: true},
+			"an accuser with other founders":      {status: newFounder, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}},
+			"an accuser of a cluster of one":      {status: alone, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}, leads: true},
+			"the cluster that we recovered from":  {status: recovered, ours: knowsNobody, theirs: side{foundedByX, "n1=X n3=C"}, leads: true},
+			"a leftover, once others joined us":   {status: grown, ours: knowsN2, theirs: side{foundedByX, "n1=X n3=C"}},
 			"the cluster that we left on purpose": {
 				status: aloneUnused, ours: knowsNobody, theirs: side{"theirs", "n1=X n3=C"}, unlisted: true,
 			},

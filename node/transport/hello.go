@@ -62,6 +62,9 @@ type Memory struct {
 	Disks string `cbor:"7,keyasint,omitempty"`
 	// Unlisted means that the receiver is not in the sender's configuration.
 	Unlisted bool `cbor:"8,keyasint,omitempty"`
+	// AtListedAddr means that the sender advertises the address that its own configuration has for it. A copy of its
+	// directory that runs elsewhere does not. Older servers leave the field false.
+	AtListedAddr bool `cbor:"9,keyasint,omitempty"`
 }
 
 // encodeHello encodes a handshake with the current protocol and version. It fails if decodeHello would

@@ -100,11 +100,11 @@ func (t *Transport) keepConnected(ctx context.Context, p *peer, r route) {
 	}
 }
 
-// advertisedAddr returns the address in the peer's latest handshake, or "" if there was none.
+// advertisedAddr returns the address that the peer's own configuration has for it, or "" if no handshake has told us.
 func (t *Transport) advertisedAddr(p *peer) string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return p.helloAddr
+	return p.listedAddr
 }
 
 // skipBackoff makes the next dial of a peer happen without delay.

@@ -27,6 +27,7 @@ type peer struct {
 	member     bool
 	memberAddr string // its address from Config.Peers or SetPeers
 	helloAddr  string // its address from its own handshake
+	listedAddr string // helloAddr if its own configuration confirms it; see Memory.AtListedAddr
 	clientAddr string
 	inbound    *inbound // the connection whose frames are delivered, or nil
 	connected  int      // open inbound connections, including replaced ones
@@ -136,6 +137,9 @@ func (t *Transport) register(in *inbound, h hello) (p *peer, before *inbound, er
 	p.connected++
 	p.inbound = in
 	p.clientAddr, p.helloAddr = h.ClientAddr, h.PeerAddr
+	if h.Memory.AtListedAddr {
+		p.listedAddr = h.PeerAddr
+	}
 	t.reroute(p)
 	return p, before, nil
 }

@@ -41,7 +41,7 @@ type Config struct {
 	Remember func(to raft.ID) Memory
 	Remind   func(from raft.ID, m Memory) error
 	// MayMove reports whether a member that cannot be reached at its address from Peers or SetPeers may be dialled at the
-	// address in its own handshake. If MayMove is nil, no member is.
+	// address in its own handshake, provided that it sets Memory.AtListedAddr. If MayMove is nil, none is.
 	MayMove func(id raft.ID) bool
 }
 

@@ -113,10 +113,11 @@ func TestFramesLeaveWithoutAnotherPush(t *testing.T) {
 
 // n1 has an old address of n2, at which either nobody or another server listens.
 func TestAMemberThatMovedIsDialledWhereItSaysItIs(t *testing.T) {
-	for name, c := range map[string]struct{ mayMove, isAddrTaken bool }{
+	for name, c := range map[string]struct{ mayMove, isAddrTaken, isCopy bool }{
 		"the old address is dead":  {mayMove: true},
 		"the old address is taken": {mayMove: true, isAddrTaken: true},
 		"the old address is fixed": {},
+		"only a copy has moved":    {mayMove: true, isCopy: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -133,7 +134,10 @@ func TestAMemberThatMovedIsDialledWhereItSaysItIs(t *testing.T) {
 				if c.isAddrTaken {
 					defer start("old", Config{ID: "n3"}).Close()
 				}
-				defer start("new", Config{ID: "n2", Peers: map[raft.ID]string{"n1": "n1"}}).Close()
+				defer start("new", Config{
+					ID: "n2", Peers: map[raft.ID]string{"n1": "n1"},
+					Remember: func(raft.ID) Memory { return Memory{AtListedAddr: !c.isCopy} },
+				}).Close()
 				n1 := start("n1", Config{
 					ID: "n1", Peers: map[raft.ID]string{"n2": "old"}, MayMove: func(raft.ID) bool { return c.mayMove },
 					Logger: slog.New(slog.NewTextHandler(&log, nil)),
@@ -144,7 +148,7 @@ func TestAMemberThatMovedIsDialledWhereItSaysItIs(t *testing.T) {
 				time.Sleep(time.Second)
 				require.NoError(t, n1.Close())
 
-				require.Equal(t, c.mayMove, delivered.Load())
+				require.Equal(t, c.mayMove && !c.isCopy, delivered.Load())
 				require.Equal(t, !c.mayMove, strings.Count(log.String(), "correct --peers") == 1, log.String())
 			})
 		})

@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/batchrepr"
@@ -72,6 +73,16 @@ func inspect(dir string, fs vfs.FS) (Inspection, error) {
 	if err != nil {
 		return Inspection{}, err
 	}
+
+	// A running database creates and deletes logs, which could look like a loss.
+	if desc.Exists {
+		lock, err := pebble.LockDirectory(dir, fs)
+		if err != nil {
+			return Inspection{}, ExplainLock(err)
+		}
+		defer func() { _ = lock.Close() }() // nothing was written
+	}
+
 	logs, err := wal.Scan(wal.Dir{FS: fs, Dirname: dir})
 	if err != nil {
 		return Inspection{}, err
@@ -98,6 +109,14 @@ func inspect(dir string, fs vfs.FS) (Inspection, error) {
 		return Inspection{}, fmt.Errorf("its file %s is empty or damaged", fs.PathBase(desc.ManifestFilename))
 	}
 	return inspectLogs(logs, m, fileNumber(fs, desc.OptionsFilename, optionsPrefix))
+}
+
+// ExplainLock adds the remedy to an error that says that the directory's lock is held. It returns others unchanged.
+func ExplainLock(err error) error {
+	if errors.Is(err, syscall.EAGAIN) {
+		return fmt.Errorf("%w; another process is using the directory, so stop it first", err)
+	}
+	return err
 }
 
 func missingFile(name string) error {

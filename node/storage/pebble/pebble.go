@@ -2,16 +2,15 @@ package pebble
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"senkei/node/codec"
+	"senkei/node/internal/pebbledir"
 	"senkei/node/kv"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -44,12 +43,9 @@ func Open(dir string, opts Options) (*Store, error) {
 	}
 	fs := &watchedFS{FS: opts.FS, failure: failure}
 	db, err := pebble.Open(dir, pebbleOptions(fs, failure))
-	if errors.Is(err, syscall.EAGAIN) { // the directory's lock is held
-		return nil, fmt.Errorf("open storage in %s: %w; another process is using the directory, so stop it first", dir, err)
-	}
 	if err != nil {
 		// An error that follows a disk failure is only its consequence.
-		return nil, cmp.Or(failure.get(), fmt.Errorf("open storage in %s: %w", dir, err))
+		return nil, cmp.Or(failure.get(), fmt.Errorf("open storage in %s: %w", dir, pebbledir.ExplainLock(err)))
 	}
 
 	p := &Store{db: db, fs: fs, failure: failure}
