@@ -16,6 +16,7 @@ import (
 	"senkei/checker/consistency"
 	"senkei/history"
 	"senkei/internal/check/judge"
+	"senkei/internal/harness/blame"
 	"senkei/internal/harness/promise"
 	"senkei/internal/harness/recovery"
 )
@@ -58,7 +59,7 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 
 	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, filepath.Base(path))
 	if !isBuiltIn(j.workload) {
-		return unprovedAnswers(reason + " " + ownWorkloadDoubt + ".")
+		return unprovedAnswers(reason + " " + blame.OwnWorkload + ".")
 	}
 
 	// The verdict has no evidence, because the report can picture only operations of the history.

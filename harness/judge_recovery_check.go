@@ -1,8 +1,6 @@
 package harness
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -11,14 +9,14 @@ import (
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/blame"
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/recovery"
 	"senkei/workloads"
 )
 
-// This file judges how the store came back from the faults. Packages recovery and expect find the failures. What is
-// decided here is whether the machine, the description or a fault may be to blame instead of the store. Each such doubt
-// is a sentence, or "" if there is none.
+// This file judges how the store came back from the faults. Packages recovery and expect find the failures, and package
+// blame decides whether the store is to blame for them.
 
 // NodeFailed reports whether a node crashed, exited on its own or could not start again.
 func (r Result) NodeFailed() bool {
@@ -34,7 +32,7 @@ func nodesStayUp(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{"node recovery", func() checker.Verdict {
-		v := record.NodesVerdict(r.doubtAboutStarts())
+		v := record.NodesVerdict(r.excuse(blame.Restart))
 		if v.Kind == recovery.NoRestart && len(record.Exits) == 0 { // an exit quotes the log by itself
 			for _, line := range nodelog.LastLines(r.Dir.files(), []history.NodeID{record.Down[0].Node}) {
 				v.Reason += " " + textfmt.Sentence(line)
@@ -54,7 +52,7 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 		if r.Test.Recovery.Unreliable && probe.LastWrite > 0 {
 			return recovery.ThinVerdict("No write succeeded")
 		}
-		return probe.Verdict(r.doubtAboutRequests())
+		return probe.Verdict(r.excuse(blame.AnyWrite))
 	}})
 }
 
@@ -68,7 +66,7 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 		if r.Test.Recovery.Unreliable {
 			return recovery.ThinVerdict(recovery.Missing(gaps[0]))
 		}
-		return gaps.Verdict(r.doubtAboutGaps())
+		return gaps.Verdict(r.excuse(blame.EveryRequest))
 	}})
 }
 
@@ -85,37 +83,9 @@ func (t Test) gaps() recovery.Gaps {
 	return gaps
 }
 
-const (
-	// ownWorkloadDoubt applies to a workload that is not built in, whose rules the probe does not know.
-	ownWorkloadDoubt = "Senkei chose the keys and values of these requests, and they may not suit your workload"
-	endpointsDoubt   = "Senkei did not start the nodes, so the way to them may be broken: check the endpoints"
-)
-
 func isBuiltIn(w workloads.Workload) bool {
 	_, err := workloads.Named(w.Name)
 	return err == nil
-}
-
-// doubtAboutRequests says why the store need not be to blame for requests that fail after the faults.
-func (r Recorded) doubtAboutRequests() string {
-	if down := r.Test.Recovery.Down; len(down) > 0 {
-		return fmt.Sprintf("The store may need %s, which was down", down[0].Node)
-	}
-	return cmp.Or(r.Test.doubtAboutFaults(), r.doubtAboutMachine(r.Test.Nodes))
-}
-
-// doubtAboutGaps says why the store need not be to blame if only a part of it does not work.
-func (r Recorded) doubtAboutGaps() string {
-	if doubt := r.doubtAboutRequests(); doubt != "" {
-		return doubt
-	}
-	if !isBuiltIn(r.Workload) {
-		return ownWorkloadDoubt
-	}
-	if r.Test.traits().External {
-		return endpointsDoubt
-	}
-	return ""
 }
 
 // servedAfterHealing checks that clients were served again after the faults were healed.
@@ -139,83 +109,40 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	}
 	return asProperty(expect.Served{
 		Healed: time.Duration(r.Test.Healed), Within: r.Test.RecoveryTime(),
-		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.doubtAboutSilence(),
+		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.AnyOperation),
 		Lasting: r.Test.lastingKinds(),
 	})
 }
 
-// doubtAboutSilence says why the store need not be to blame if it stops serving.
-func (r Recorded) doubtAboutSilence() string {
+// excuse says why the store need not be to blame for having missed a demand after the faults, or returns "".
+func (r Recorded) excuse(demand blame.Demand) string {
 	t := r.Test
-	if doubt := t.doubtAboutFaults(); doubt != "" {
-		return doubt
+	evidence := blame.Run{
+		Nodes: t.Nodes, Shortage: r.findShortage, Opaque: t.opaqueFaults(), Unsurvivable: t.Recovery.Unsurvivable,
+		IsHealed: t.Healed > 0, IsInterrupted: t.Interrupted, IsExternal: t.traits().External,
+		HasUpgrades: len(t.Upgrades) > 0, HasOwnWorkload: !isBuiltIn(r.Workload),
 	}
-	if t.traits().External {
-		return endpointsDoubt
-	}
+
 	for _, d := range t.Recovery.Down {
-		if !d.CannotStart() {
-			return fmt.Sprintf("%s was down, and may only have needed a restart", d.Node)
+		evidence.Down = append(evidence.Down, d.Node)
+		if d.CannotStart() {
+			evidence.Unstartable = append(evidence.Unstartable, d.Node)
 		}
 	}
-	switch {
-	case len(t.Recovery.Down) > 0:
-		return r.doubtAboutStarts()
-	case t.Interrupted && len(t.Recovery.Exits) > 0:
-		return "A node had exited, and may only have needed a restart"
-	default:
-		return ""
+	for _, exit := range t.Recovery.Exits {
+		evidence.Exited = append(evidence.Exited, exit.Node)
+		if exit.Killed {
+			evidence.Killed = append(evidence.Killed, exit.Node)
+		}
 	}
+
+	return evidence.Excuse(blame.Failure{Demand: demand})
 }
 
-// doubtAboutStarts says why the store need not be to blame if a node cannot start.
-func (r Recorded) doubtAboutStarts() string {
-	t := r.Test
-	if len(t.Upgrades) > 0 {
-		return "The other version may never have worked with this description"
-	}
-	if opaque := t.opaqueFaults(); len(opaque) > 0 {
-		return fmt.Sprintf("The fault %s may have damaged the node", opaque[0].Name)
-	}
-	var down []history.NodeID
-	for _, d := range t.Recovery.Down {
-		down = append(down, d.Node)
-	}
-	return cmp.Or(t.doubtAboutFaults(), r.doubtAboutMachine(down))
-}
-
-// doubtAboutFaults says why the faults may explain a failure that outlasts them.
-func (t Test) doubtAboutFaults() string {
-	for _, d := range t.opaqueFaults() {
-		if d.Maintenance {
-			return fmt.Sprintf("The request %s may have taken effect after its undo", d.Name)
-		}
-		if !d.Confirmed && !d.Momentary {
-			return fmt.Sprintf("The fault %s may never have been healed: add confirm to its definition", d.Name)
-		}
-	}
-	switch {
-	case t.Healed == 0:
-		return "A fault was not healed"
-	case t.Recovery.Unsurvivable != "":
-		return fmt.Sprintf("A correct store need not survive the fault %q", t.Recovery.Unsurvivable)
-	default:
-		return ""
-	}
-}
-
-// doubtAboutMachine says how the machine may have made one of the nodes fail.
-func (r Recorded) doubtAboutMachine(nodes []history.NodeID) string {
-	for _, exit := range r.Test.Recovery.Exits {
-		if exit.Killed && slices.Contains(nodes, exit.Node) {
-			return fmt.Sprintf("Something outside the run killed %s, perhaps for lack of memory", exit.Node)
-		}
-	}
+// findShortage quotes the first line in which one of the nodes logged that the machine denied it something, or returns "".
+func (r Recorded) findShortage(nodes []history.NodeID) string {
 	allowed, _ := nodelog.Compile(r.Test.Logs.Allow) // noCrashes reports a bad pattern
-	if found := nodelog.Shortage.Find(r.Dir.files(), nodes, allowed); found != "" {
-		return "The cause may be the machine: " + found
-	}
-	return ""
+	return nodelog.Shortage.Find(r.Dir.files(), nodes, allowed)
 }
 
 // downtimes returns the times at which a node was starting or had exited.

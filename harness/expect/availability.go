@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/blame"
 	"senkei/nemesis"
 )
 
@@ -349,7 +350,7 @@ func (s *serviceStats) recoveries(outages []checker.Outage, applied nemesis.Sche
 		}
 
 		// Under such a load, the figure would measure Senkei.
-		if slices.ContainsFunc(applied, func(step nemesis.Step) bool { return holdsBackWrites(step, r.At, until) }) {
+		if slices.ContainsFunc(applied, func(step nemesis.Step) bool { return blame.HoldsBackWrites(step, r.At, until) }) {
 			continue
 		}
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"time"
 
 	"senkei/checker"
 	"senkei/history"
@@ -91,34 +90,4 @@ func whileOthersWereServed(silent []history.Op, keys iter.Seq2[string, []history
 
 func earliest(ops []history.Op) history.Op {
 	return slices.MinFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
-}
-
-// describeDoubtOnOutage says why the store may not be to blame if no write succeeded in the interval: an answer was not
-// understood, or a client program was silent. It returns "" if there is no such doubt.
-func (r runData) describeDoubtOnOutage(from, to time.Duration) string {
-	return cmp.Or(
-		r.describeUnparsedWrite(from, to), r.describeSilentWrite(from, to),
-		r.describeHeldWrites(from, to), r.describeStall(from, to),
-	)
-}
-
-// describeSilentWrite looks for a write in the interval whose client program was silent, which may be why no write
-// succeeded. The result describes that write. It is "" if there is none, or if the store also failed a write of a
-// program that did answer.
-func (r runData) describeSilentWrite(from, to time.Duration) (why string) {
-	storeFailed := r.anyOp(func(op history.Op) bool {
-		overlaps := op.Start < to && op.End >= from
-		if !overlaps || op.In.ReadOnly() || op.Outcome == history.OK {
-			return false
-		}
-		if op.EndedWith(history.ClientSilent) {
-			why = "the client program may be at fault; " + checker.Cause(op)
-			return false
-		}
-		return op.Ended()
-	})
-	if storeFailed {
-		return ""
-	}
-	return why
 }

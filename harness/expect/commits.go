@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/harness/blame"
 )
 
 // This file checks the conditions "commits: some" and "commits: none", which a user can attach to a step of a
@@ -32,11 +33,10 @@ func (e Expectation) checkCommits(seen runData, window history.Span) checker.Ver
 	moved, growing := findCommitAdvance(answers)
 
 	// A silent client program casts doubt only on the verdict that writes failed when they should not have.
-	describeDoubt := seen.describeUnparsedWrite
+	doubt := blame.UnclearWrite(seen.keys, from, to)
 	if e.Is == "some" {
-		describeDoubt = seen.describeDoubtOnOutage
+		doubt = seen.excuse(blame.Expectation, from, to)
 	}
-	doubt := describeDoubt(from, to)
 
 	switch {
 	case e.Is == "some" && acknowledged:

@@ -282,19 +282,6 @@ func (r runData) writeAttempted(from, to time.Duration) bool {
 	})
 }
 
-// describeUnparsedWrite looks for a write that overlaps the interval and got a reply that Senkei could not parse. The
-// store may have acknowledged such a write. The result describes the write, or is "" if there is none.
-func (r runData) describeUnparsedWrite(from, to time.Duration) (why string) {
-	r.anyOp(func(op history.Op) bool {
-		overlaps := op.Start < to && op.End >= from
-		if overlaps && !op.In.ReadOnly() && cluster.Marked(op, cluster.ErrMayServe) {
-			why = "an answer could not be understood; " + checker.Cause(op)
-		}
-		return why != ""
-	})
-	return why
-}
-
 // observedUntil reports whether both polling and client operations continued up to the given time.
 func (r runData) observedUntil(until time.Duration) bool {
 	n := len(r.observations)

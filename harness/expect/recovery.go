@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/harness/blame"
 )
 
 // This file checks two conditions that a user can attach to a step of a fault schedule. "recovers-within"
@@ -38,12 +39,17 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 			formatTime(window.Start), formatTime(window.End), seen.terms.condition)
 	}
 
+	demand := blame.Expectation
+	if e.Within() == seen.promisedRecovery {
+		demand = blame.Majority
+	}
+
 	// Look for a successful write within the deadline after each of these moments. A missed deadline is a
 	// violation only if the majority was certainly healthy and the clients were still running.
 	var took time.Duration
 	for _, from := range moments {
 		op, served := seen.firstWrite(from, from+e.Within())
-		doubt := seen.describeDoubtOnOutage(from, from+e.Within())
+		doubt := seen.excuse(demand, from, from+e.Within())
 		deviation, isUpset := e.findDeviation(seen, history.Span{Start: from, End: from + e.Within()})
 		switch {
 		case served:
@@ -57,10 +63,7 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 			return unknown("no write succeeded within %v of %s, but %s", e.Within(), formatTime(from), describeDeviation(deviation))
 		case doubt != "":
 			return unknown("%s", doubt)
-		case e.Within() == seen.promisedRecovery:
-			if scarcity := seen.describeScarceWrites(from, from+e.Within()); scarcity != "" {
-				return unknown("%s", scarcity)
-			}
+		case demand == blame.Majority:
 			v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
 				"The store promises `available: majority`, and that is its whole time to recover.",
 				window.Text, e.Within(), formatTime(from), seen.terms.condition)
@@ -112,7 +115,7 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 	if e.Is == "false" {
 		from := window.Start + gracePeriod
 		op, served := seen.firstWrite(from, window.End)
-		unparsed := seen.describeUnparsedWrite(from, window.End)
+		unparsed := blame.UnclearWrite(seen.keys, from, window.End)
 		switch {
 		case served:
 			return violated("no write was expected to succeed; %s's %s did, at %s",
@@ -128,7 +131,7 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 		return unknown("the run ended before %s", formatTime(window.End))
 	}
 	longest, since := seen.longestGap(window.Start, window.End)
-	doubt := seen.describeDoubtOnOutage(since, since+longest)
+	doubt := seen.excuse(blame.Expectation, since, since+longest)
 	if longest > gracePeriod && doubt != "" {
 		return unknown("%s", doubt)
 	}

@@ -30,6 +30,7 @@ var pure = []string{
 
 	// plan and harness
 	"workloads", "nemesis", "harness/cluster", "harness/expect", "harness/loop", "internal/check/election",
+	"internal/harness/blame",
 
 	// node
 	"machine", "node/codec", "node/explore", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica",

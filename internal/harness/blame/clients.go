@@ -1,0 +1,144 @@
+package blame
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/history"
+	"senkei/nemesis"
+)
+
+// This file finds the excuses that lie with Senkei and its clients: they did not ask the store to write, or did not get its
+// answer.
+
+func (r Run) unclearAnswer(f Failure) string { return UnclearWrite(r.Keys, f.From, f.To) }
+
+// UnclearWrite looks for a write that overlaps the interval and got a reply that Senkei could not parse. The store may
+// have acknowledged such a write. The result describes the write, or is "" if there is none.
+func UnclearWrite(keys iter.Seq2[string, []history.Op], from, to time.Duration) string {
+	for op := range writes(keys) {
+		overlaps := op.Start < to && op.End >= from
+		if overlaps && cluster.Marked(*op, cluster.ErrMayServe) {
+			return "an answer could not be understood; " + checker.Cause(*op)
+		}
+	}
+	return ""
+}
+
+// writes yields the operations that were meant to change the store, whatever their outcome.
+func writes(keys iter.Seq2[string, []history.Op]) iter.Seq[*history.Op] {
+	return func(yield func(*history.Op) bool) {
+		for _, ops := range keys {
+			for i := range ops {
+				if !ops[i].In.ReadOnly() && !yield(&ops[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// silentClient looks for a write whose client program was silent, which may be why no write succeeded. That is no excuse
+// if the store also failed a write of a program that did answer.
+func (r Run) silentClient(f Failure) (excuse string) {
+	for op := range writes(r.Keys) {
+		overlaps := op.Start < f.To && op.End >= f.From
+		switch {
+		case !overlaps || op.Outcome == history.OK:
+		case op.EndedWith(history.ClientSilent):
+			excuse = "the client program may be at fault; " + checker.Cause(*op)
+		case op.Ended():
+			return ""
+		}
+	}
+	return excuse
+}
+
+// HoldsBackWrites reports whether the load of an applied step held back writes at some time between from and to.
+func HoldsBackWrites(s nemesis.Step, from, to time.Duration) bool {
+	return s.Load.HoldsBackWrites() && s.Start() < to && s.At+s.For > from
+}
+
+// middle returns the time at which the second half of the failure begins.
+func (f Failure) middle() time.Duration { return f.From + (f.To-f.From)/2 }
+
+// heldWrites looks for a load that may be the reason why no write succeeded. That is no excuse if the nodes that its
+// fault spared still got a write late in the interval.
+func (r Run) heldWrites(f Failure) string {
+	for _, s := range r.Applied {
+		if HoldsBackWrites(s, f.middle(), f.To) && !r.failedLateWrite(f, nemesis.HitBy(s.Fault)) {
+			return fmt.Sprintf("`load: %s` held back the writes between %s and %s", s.Load, formatTime(f.From), formatTime(f.To))
+		}
+	}
+	return ""
+}
+
+// failedLateWrite reports whether a node other than the given ones failed a write in the second half of f.
+func (r Run) failedLateWrite(f Failure, except []history.NodeID) bool {
+	for op := range writes(r.Keys) {
+		overlaps := op.Start < f.To && op.End >= f.middle()
+		if overlaps && op.Outcome != history.OK && !slices.Contains(except, op.Node) {
+			return true
+		}
+	}
+	return false
+}
+
+// ampleWritesPerNode is the number of writes for each node at which chance hardly leaves one of the nodes without any.
+const ampleWritesPerNode = 10
+
+// scarceWrites says so if a node that might have accepted a write got none in the second half of the interval, as
+// happens at a low rate. Earlier writes do not count, because they may have met an election.
+func (r Run) scarceWrites(f Failure) string {
+	middle := f.middle()
+	failed, total := map[history.NodeID]int{}, 0 // has an entry for each node with clients
+	for _, ops := range r.Keys {
+		for _, op := range ops {
+			count := failed[op.Node]
+			overlaps := op.Start < f.To && (op.End >= middle || !op.Ended())
+			if overlaps && !op.In.ReadOnly() && op.Outcome != history.OK {
+				count++
+				total++
+			}
+			failed[op.Node] = count
+		}
+	}
+
+	// Followers may refuse writes. So either the leader must have been asked, or else each node that is up.
+	leader := r.Leader(middle, f.To)
+	isLeaderless := leader == "" && r.Leader(0, f.From) != ""
+	if total >= ampleWritesPerNode*len(failed) || leader != "" && failed[leader] > 0 || isLeaderless && total > 0 {
+		return ""
+	}
+
+	for _, n := range slices.Sorted(maps.Keys(failed)) {
+		isHit := slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
+			return s.At <= middle && middle < s.At+s.For && slices.Contains(nemesis.HitBy(s.Fault), n)
+		})
+		if total == 0 || failed[n] == 0 && !isHit {
+			return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: "+
+				"raise --rate, or lower --reads", formatTime(f.From), formatTime(f.To))
+		}
+	}
+	return ""
+}
+
+// stall says so if Senkei itself stood still for most of the interval, as on a laptop that slept.
+func (r Run) stall(f Failure) string {
+	var stalled time.Duration
+	for _, s := range r.Stalls {
+		stalled += max(0, min(s.To, f.To)-max(s.From, f.From))
+	}
+	if stalled <= (f.To-f.From)/2 {
+		return ""
+	}
+	return fmt.Sprintf("Senkei itself stood still for %s between %s and %s", formatTime(stalled), formatTime(f.From), formatTime(f.To))
+}
+
+// formatTime formats a time since the start of the run.
+func formatTime(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
