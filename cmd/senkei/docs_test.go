@@ -214,7 +214,7 @@ func TestDocsLinksResolve(t *testing.T) {
 
 // upgradeSteps holds the number of rows under each "Upgrade from release N", but for the newest release. Users of an
 // old release still need them, so lower a number only if its difference has been undone.
-var upgradeSteps = map[int]int{1: 26, 3: 5, 4: 10, 5: 43, 6: 32}
+var upgradeSteps = map[int]int{1: 26, 3: 5, 4: 10, 5: 43, 6: 32, 7: 25}
 
 func TestUpgradeStepsStayUnderTheirReleases(t *testing.T) {
 	releases := releaseRow.FindAllString(readDocs(t)["docs/compatibility.md"], -1)

@@ -22,7 +22,7 @@ import (
 )
 
 // releasesWithScenarios have stored a scenario and a list of known failures.
-var releasesWithScenarios = []string{"079ccbc7", "ac84d271", "1079166e"}
+var releasesWithScenarios = []string{"079ccbc7", "ac84d271", "1079166e", "2f1d6f80"}
 
 func TestAReleasedScenarioMeansTheSame(t *testing.T) {
 	for _, release := range releasesWithScenarios {
@@ -37,7 +37,7 @@ func requireSameScenario(t *testing.T, release string) {
 
 	s := r.Scenario
 	require.Equal(t, "durability: missing writes, across a power cut", s.Failure)
-	fired := map[string]string{"1079166e": "1.1=10"} // the earlier releases did not count it
+	fired := map[string]string{"1079166e": "1.1=10", "2f1d6f80": "1.1=10"} // the earlier releases did not count it
 	require.Equal(t, harness.Replays{Tries: 10, Found: 10, Fired: fired[release]}, s.Before)
 	require.Equal(t, "5s with power", s.String())
 	require.Equal(t, []string{"defect=unsynced"}, s.Test.Set)

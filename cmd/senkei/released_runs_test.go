@@ -47,6 +47,13 @@ var releasedRuns = map[string]map[string]int{
 	"079ccbc7": {"runs/explained": 1},
 	"ac84d271": {"runs/scenes": 0, "runs/triggered": 0, "runs/simulated-lost": 1},
 	"1079166e": {"runs/replicas": 0, "runs/program-valid": 0, "runs/program-failed": 1, "runs/explained": 1, "node/lost": 1},
+	"2f1d6f80": {
+		"runs/lost":               1,
+		"relay/runs/long-delay":   0,
+		"relay/runs/queue":        0,
+		"relay/runs/skipped":      0,
+		"relay/runs/transactions": 0,
+	},
 }
 
 func TestReleasedRunsKeepTheirResults(t *testing.T) {
@@ -80,28 +87,33 @@ func requireSameResult(t *testing.T, release, run string, code int) {
 	}
 }
 
-func TestReleasedFailuresAreReplayed(t *testing.T) {
-	source, err := filepath.Abs("../..")
+// needsSimulation skips a test unless it may build and simulate a Go store. The test may then leave the repository.
+func needsSimulation(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	if err := overlay.CheckHost(); err != nil {
+		t.Skip(err)
+	}
+
+	source, err := filepath.Abs(repository)
 	require.NoError(t, err)
 	t.Setenv("SENKEI_SOURCE", source)
-	needsBuild := func(t *testing.T) {
-		testlevel.Slow(t, testlevel.Build)
-		if err := overlay.CheckHost(); err != nil {
-			t.Skip(err)
-		}
-	}
+}
+
+func TestReleasedFailuresAreReplayed(t *testing.T) {
 	for _, c := range []struct {
 		release, dir, command, want string
 		needs                       func(*testing.T)
 	}{
 		{"097ec62b", "node", "replay store/sim/write-1/failure.json", "repeated exactly", needsPython},
 		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
-		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
-		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsBuild},
-		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsBuild},
-		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsBuild},
-		{"1079166e", ".", "replay runs/explained", "INVALID", needsBuild},
+		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
+		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsSimulation},
+		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsSimulation},
+		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
+		{"1079166e", ".", "replay runs/explained", "INVALID", needsSimulation},
 		{"1079166e", "node", "replay lost", "repeated exactly", needsPython},
+		{"2f1d6f80", ".", "replay runs/lost", "INVALID", needsSimulation},
+		{"2f1d6f80", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsSimulation},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)

@@ -27,7 +27,8 @@ func TestAClusterIsUpgradedNodeByNodeUnderLoad(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	later := buildWithNotes(t)
 	for says, commit := range map[string]string{
-		"from release 1": "0ade458", "from release 6": "ac84d271", "from release 7": "1079166e", "from this version": "",
+		"from release 1": "0ade458", "from release 6": "ac84d271", "from release 7": "1079166e", "from release 8": "2f1d6f80",
+		"from this version": "",
 	} {
 		t.Run(says, func(t *testing.T) {
 			older := current(t)
