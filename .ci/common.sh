@@ -28,6 +28,12 @@ simulate() {
 	done
 }
 
+# last_releases prints the commits of the last two releases, the older one first.
+last_releases() {
+	sed -nE 's/^\| [0-9]+ \| `([0-9a-f]{8})` .*/\1/p' docs/compatibility.md | tail -n 2 | xargs | grep . ||
+		{ echo "docs/compatibility.md lists no releases" >&2; return 1; }
+}
+
 # install_missing installs those of the given Debian packages that this machine lacks.
 install_missing() {
 	local package missing=()

@@ -98,8 +98,15 @@ test-generated: ## check stores with generated defects, and count the verdicts (
 	go test -C internal/dev/defects -vet=off -timeout 0 -run TestGeneratedStores $(TESTFLAGS) -seeds $(SEEDS) \
 		$(if $(KEEP),-v -keep "$(abspath $(KEEP))")
 
+# In RELEASES, a word with a slash is the path of an executable, and any other is a commit.
+RELEASE_LIST = $(foreach release,$(RELEASES),$(if $(findstring /,$(release)),$(abspath $(release)),$(release)))
+DRAWN_STORES = -run TestDrawnStores -stores $(STORES) $(if $(RELEASES),-releases "$(RELEASE_LIST)")
+
 test-designs: ## make a default run on each design and defect of a small store (SEEDS=1-3 CELLS=REGEXP KEEP=DIR)
-	go test -C internal/dev/designs -vet=off -timeout 0 -run 'TestTable/($(CELLS))' $(TESTFLAGS) \
+##   STORES=1-300 draws stores and their settings instead, and RELEASES="COMMIT ./senkei" compares the verdicts
+##   EXECUTABLE=PATH tests that senkei instead of this checkout's
+	go test -C internal/dev/designs -vet=off -timeout 0 $(if $(STORES),$(DRAWN_STORES),-run 'TestTable/($(CELLS))') \
+		$(TESTFLAGS) $(if $(EXECUTABLE),-senkei "$(abspath $(EXECUTABLE))") \
 		-seeds $(if $(filter command line,$(origin SEEDS)),$(SEEDS),1-3) $(if $(KEEP),-keep "$(abspath $(KEEP))")
 
 RUNS ?= 20

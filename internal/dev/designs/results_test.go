@@ -16,9 +16,29 @@ const (
 )
 
 type result struct {
-	cell            cell
+	store           store
 	seed            uint64
 	verdict, output string
+	notTested       []omission
+}
+
+// An omission is an entry of not_tested in a run's result.json.
+type omission struct{ Name, Remedy string }
+
+// isRight reports whether the verdict is the one that the store deserves.
+func (r result) isRight() bool {
+	switch {
+	case r.store.breaksPromise():
+		return r.verdict == invalid
+	case r.store.mayBeUnknown():
+		return r.verdict != invalid
+	}
+	return r.verdict == valid
+}
+
+// hidesDefect reports whether a broken store has passed, and the run names no omission that would explain it.
+func (r result) hidesDefect() bool {
+	return r.store.breaksPromise() && r.verdict == valid && !slices.ContainsFunc(r.notTested, r.store.isHiddenBy)
 }
 
 // A grade compares a verdict with the truth about the store.
@@ -34,13 +54,13 @@ const (
 
 func (r result) grade() grade {
 	switch {
-	case r.cell.breaksPromise() && r.verdict == invalid:
+	case r.store.breaksPromise() && r.verdict == invalid:
 		return found
-	case r.cell.breaksPromise():
+	case r.store.breaksPromise():
 		return missed
 	case r.verdict == invalid:
 		return falseAlarm
-	case r.verdict == valid:
+	case r.isRight():
 		return passed
 	}
 	return undecided
@@ -52,11 +72,11 @@ var adviceLine = regexp.MustCompile(`(Not tested|Try more):.*`)
 func (r result) String() string {
 	lines := strings.Split(verdictLine.FindString(r.output), "\n  ")
 	lines = append(lines, adviceLine.FindAllString(r.output, -1)...)
-	return fmt.Sprintf("%-11s %s,seed-%d | %s", r.grade(), r.cell, r.seed, strings.Join(lines, " | "))
+	return fmt.Sprintf("%-11s %s,seed-%d | %s", r.grade(), r.store, r.seed, strings.Join(lines, " | "))
 }
 
 func (r result) details() string {
-	return fmt.Sprintf("%s\nrepeat: make test-designs CELLS=%s SEEDS=%d KEEP=store", r.output, r.cell, r.seed)
+	return fmt.Sprintf("%s\nrepeat: %s SEEDS=%d", r.output, r.store.repeatCommand(), r.seed)
 }
 
 // totals counts the runs on broken stores and on correct ones.
@@ -75,23 +95,23 @@ func count(results []result) totals {
 	return totals{broken, grades[found], len(results) - broken, grades[undecided], grades[falseAlarm]}
 }
 
-// printTotals prints a row for each defect and each trait of a design, and one for all runs.
+// printTotals prints a row for each defect, trait of a design and workload, and one for all runs.
 func printTotals(results []result) {
-	const format = "%-16v %7v %7v %9v %9v %13v\n"
+	const format = "%-18v %7v %7v %9v %9v %13v\n"
 	printRow := func(name string, t totals) {
 		fmt.Printf(format, name, t.broken, t.found, t.correct, t.undecided, t.falseAlarms)
 	}
 
 	var traits []string
-	for _, d := range defects {
+	for _, d := range drawnDefects {
 		traits = append(traits, d.name)
 	}
 	traits = slices.Concat(traits, electingDesigns, []string{fixedDesign}, electionTimeouts,
-		[]string{"with-leader", "plain", "3-nodes", "5-nodes"})
+		[]string{"with-leader", "plain", "3-nodes", "5-nodes"}, workloads)
 
 	byTrait := map[string][]result{}
 	for _, r := range results {
-		for _, trait := range r.cell.traits() {
+		for _, trait := range append(r.store.cell.traits(), r.store.workload) {
 			byTrait[trait] = append(byTrait[trait], r)
 		}
 	}

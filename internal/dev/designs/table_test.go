@@ -4,33 +4,18 @@ package designs
 
 import (
 	"fmt"
-	"hash/crc32"
+	"slices"
 	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/internal/dev/testlevel"
 )
 
-// A defect is a value of the store's flag -defect. Its fields say whose promise it breaks. Every design promises
-// linearizability, and to recover after the faults. Those that elect a leader also promise that a majority serves.
-type defect struct {
-	name                        string
-	breaksElecting, breaksFixed bool
-}
-
-var defects = []defect{
-	{name: "none"},
-	{name: "no-disk", breaksElecting: true, breaksFixed: true},
-	{name: "follower-reads", breaksElecting: true, breaksFixed: true},
-	{name: "deleted-return", breaksElecting: true, breaksFixed: true},
-
-	// Once too many followers have missed an entry, no write succeeds again.
-	{name: "no-catch-up", breaksElecting: true, breaksFixed: true},
-
-	// A fixed primary is never deposed, and has every write on its own disk.
-	{name: "leader-reads", breaksElecting: true},
-	{name: "commits-alone", breaksElecting: true},
-
-	// The store serves again when all nodes are back.
-	{name: "all-must-ack", breaksElecting: true},
-}
+// tableDefects are the rows of the table.
+var tableDefects = []defect{noDefect, noDisk, followerReads, deletedReturn, noCatchUp, leaderReads, commitsAlone, allMustAck}
 
 const fixedDesign = "fixed"
 
@@ -39,7 +24,7 @@ var (
 	electionTimeouts = []string{"300ms", "2s", "8s"}
 )
 
-// A cell is a store with its description.
+// A cell is a design with a defect. The table has every cell, and gives them all the same user.
 type cell struct {
 	defect    defect
 	design    string
@@ -57,7 +42,7 @@ func allCells() []cell {
 	}
 
 	var cells []cell
-	for _, d := range defects {
+	for _, d := range tableDefects {
 		for _, c := range designs {
 			for _, nodes := range []int{3, 5} {
 				for _, hasLeader := range []bool{true, false} {
@@ -70,11 +55,9 @@ func allCells() []cell {
 	return cells
 }
 
-func (c cell) breaksPromise() bool {
-	if c.design == fixedDesign {
-		return c.defect.breaksFixed
-	}
-	return c.defect.breaksElecting
+// withDefaults returns the cell's store in the table. It has no odd habits, and promises as much as its design can keep.
+func (c cell) withDefaults() store {
+	return store{cell: c, workload: registers, deletes: deletesWork, promisesMajority: c.design != fixedDesign}
 }
 
 // traits returns the cell's position along each axis of the table.
@@ -93,25 +76,88 @@ func (c cell) traits() []string {
 
 func (c cell) String() string { return strings.Join(c.traits(), ",") }
 
-// args returns the arguments of "senkei run" that choose the cell.
-func (c cell) args() []string {
-	description := plainDescription
-	if c.hasLeader {
-		description = leaderDescription
-	}
+// foundPercentMin is the share of the runs on broken stores that must be invalid.
+const foundPercentMin = 90
 
-	args := []string{description, fmt.Sprint("--nodes=", c.nodes), "--set=design=" + c.design, "--set=defect=" + c.defect.name}
-	if c.election != "" {
-		args = append(args, "--set=election="+c.election)
-	}
-	if c.design == "refuse" && c.hasLeader {
-		args = append(args, "--set=clients_of=leader") // as the guide advises
-	}
-	return args
+// sample has every defect, and every trait of a design.
+var sample = []string{
+	"none,forward,8s,plain,3-nodes",
+	"none,refuse,300ms,with-leader,5-nodes",
+	"all-must-ack,fixed,with-leader,3-nodes",
+	"all-must-ack,forward,2s,with-leader,5-nodes",
+	"no-disk,fixed,with-leader,3-nodes",
+	"follower-reads,redirect,300ms,plain,3-nodes",
+	"deleted-return,forward,300ms,with-leader,3-nodes",
+	"no-catch-up,redirect,2s,with-leader,3-nodes",
+	"leader-reads,refuse,8s,plain,3-nodes",
+	"commits-alone,redirect,2s,plain,5-nodes",
 }
 
-// runSeed derives the seed of the cell's run from that of the table. With a shared seed, all cells would get much the
-// same faults.
-func (c cell) runSeed(seed uint64) uint32 {
-	return crc32.ChecksumIEEE(fmt.Append(nil, c, seed))
+func TestASampleOfCellsGetsTheRightVerdicts(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	p := newProject(t)
+
+	cells := slices.DeleteFunc(allCells(), func(c cell) bool { return !slices.Contains(sample, c.String()) })
+	require.Len(t, cells, len(sample))
+
+	for _, c := range cells {
+		t.Run(c.String(), func(t *testing.T) {
+			t.Parallel()
+			r := p.run(t, c.withDefaults(), 1)
+			require.True(t, r.isRight(), r.details())
+		})
+	}
+}
+
+// In this run, a bare majority splits its vote. The nodes draw their next timeouts in a function of [time.AfterFunc], and
+// never elect a leader if the simulation gives them the same random numbers there.
+func TestRandomTimeoutsResolveASplitVote(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+
+	c := cell{defect: noDefect, design: "redirect", election: "300ms", hasLeader: true, nodes: 3}
+	r := newProject(t).run(t, c.withDefaults(), 4)
+	require.Equal(t, valid, r.verdict, r.details())
+}
+
+// This store replaces a leader that was killed, because that one refuses connections. A paused one blocks it.
+func TestAMajorityMustServeBesideASilentNode(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+
+	c := cell{defect: waitsForPeer, design: "forward", election: "300ms", hasLeader: true, nodes: 3}
+	r := newProject(t).run(t, c.withDefaults(), 1)
+	require.Contains(t, r.output, "INVALID: a majority did not serve", r.details())
+}
+
+// TestTable prints a line for each run, and then the totals. It tolerates a few misses, but no false alarm.
+func TestTable(t *testing.T) {
+	if *seedRange == "" {
+		t.Skip("only in make test-designs")
+	}
+	seeds := parseSeeds(t, *seedRange)
+	p := newProject(t)
+
+	var mu sync.Mutex
+	var results []result
+	t.Cleanup(func() { // after the parallel subtests
+		printTotals(results)
+		all := count(results)
+		if 100*all.found < foundPercentMin*all.broken {
+			t.Errorf("only %d of %d runs on broken stores are invalid", all.found, all.broken)
+		}
+	})
+
+	for _, seed := range seeds {
+		for _, c := range allCells() {
+			t.Run(fmt.Sprint(c, ",seed-", seed), func(t *testing.T) {
+				t.Parallel()
+				r := p.run(t, c.withDefaults(), seed)
+
+				mu.Lock()
+				defer mu.Unlock()
+				results = append(results, r)
+				fmt.Println(r)
+				require.NotEqual(t, falseAlarm, r.grade(), r.details())
+			})
+		}
+	}
 }

@@ -19,6 +19,14 @@ const (
 	replyAbsent  reply = "+ABSENT"
 	replyRefused reply = "-REFUSED the command is in no log"
 	replyUnknown reply = "-UNKNOWN the command may still take effect"
+
+	replyDenied   reply = "-DENIED the client may not delete"
+	replyGone     reply = "-GONE the key was deleted"
+	replyReadOnly reply = "-REFUSED a node is away, so nothing can be changed"
+	replyBusy     reply = "-REFUSED the lock is held"
+	replyFree     reply = "-REFUSED the lock is not held"
+
+	noReply reply = "" // the client waits until it gives up
 )
 
 // latencyMin is the least time that an operation takes.
@@ -41,6 +49,10 @@ func (n *node) serveClient(conn net.Conn) {
 			start := time.Now()
 			answer = n.route(c, &toLeader)
 			time.Sleep(latencyMin - time.Since(start))
+		}
+
+		if answer == noReply {
+			continue
 		}
 		if _, err := io.WriteString(conn, string(answer)+"\r\n"); err != nil {
 			return
@@ -73,17 +85,34 @@ func readCommand(lines *bufio.Scanner) (c command, ok bool) {
 // route answers a client's command as the design prescribes.
 func (n *node) route(c command, toLeader *link) reply {
 	n.mu.Lock()
-	leader, ownCopy := n.leader, n.state.read(c.Key)
+	leader, hasServed := n.leader, n.state.applied > 0
+	ownAnswer, _ := n.state.evaluate(c)
 	n.mu.Unlock()
 
 	switch {
+	case n.deletes == deletesDenied && c.Op == "DEL":
+		return replyDenied
 	case leader == n.self:
 		return <-n.submit(c)
-	case n.defect == followerReads && c.Op == "GET":
-		return ownCopy
+	case n.defect == followerReads && c.isRead():
+		return ownAnswer
 	case n.design == redirect:
 		return reply("-REDIRECT " + nameOf(leader))
-	case n.design == refuse || leader == nobody:
+	case n.design == refuse:
+		return replyRefused
+	}
+
+	answer := n.forward(c, leader, toLeader)
+	hasFailed := answer == replyRefused || answer == replyUnknown
+	if n.dropsWrites && hasServed && hasFailed && !c.isRead() {
+		return noReply
+	}
+	return answer
+}
+
+// forward passes a command to the leader, and returns its answer.
+func (n *node) forward(c command, leader int, toLeader *link) reply {
+	if leader == nobody {
 		return replyRefused
 	}
 

@@ -34,7 +34,11 @@ func (n *node) load() {
 	// A crash may have torn the last record, or left it unsynced.
 	exitOn(n.wal.Truncate(intactBytes))
 	exitOn(n.wal.Sync())
+	syncFolder()
+}
 
+// syncFolder makes the names in the current folder durable.
+func syncFolder() {
 	folder, err := os.Open(".")
 	exitOn(err)
 	exitOn(folder.Sync())

@@ -1,5 +1,5 @@
-// Chameleon is a small replicated store whose flags choose a design and a defect. Without a defect, every design is
-// linearizable.
+// Chameleon is a small replicated store whose flags choose a design, a defect and some harmless habits. It has
+// registers, transactions, queues and locks. Without a defect, every design is linearizable.
 //
 // It is built to be cheap to simulate: it speaks the Redis protocol, replicates in batches, and answers no operation
 // at once, so that clients cannot spin.
@@ -33,11 +33,26 @@ const (
 	noCatchUp     = "no-catch-up"    // a leader never resends entries that a follower has missed
 	deletedReturn = "deleted-return" // a restarted node skips the deletes in the log on its disk
 	waitsForPeer  = "waits-for-peer" // a node calls one peer at a time, and waits for ever if that peer is silent
+
+	degradesToReads = "degrades-to-reads" // while any node is away, a leader refuses the commands that would change something
+	casFindsZero    = "cas-finds-zero"    // some refused compare-and-sets report a placeholder, although the key has a value
+	deletesIgnored  = "deletes-ignored"   // a delete is acknowledged, and does nothing
+)
+
+// The ways to treat a delete.
+const (
+	deletesWork      = "work"
+	deletesDenied    = "denied"    // with an error
+	deletesTombstone = "tombstone" // a read of a deleted key gets an error, like HTTP's 410
 )
 
 var (
 	designs = []string{forward, redirect, refuse, fixed}
-	defects = []string{none, noDisk, leaderReads, followerReads, commitsAlone, allMustAck, noCatchUp, deletedReturn, waitsForPeer}
+	defects = []string{
+		none, noDisk, leaderReads, followerReads, commitsAlone, allMustAck, noCatchUp, deletedReturn, waitsForPeer,
+		degradesToReads, casFindsZero, deletesIgnored,
+	}
+	deleteHabits = []string{deletesWork, deletesDenied, deletesTombstone}
 )
 
 type config struct {
@@ -45,6 +60,11 @@ type config struct {
 	peers          []string // the addresses of all nodes
 	design, defect string
 	election       time.Duration
+
+	emptyValue  string
+	deletes     string
+	dropsWrites bool
+	exit        string
 }
 
 func main() {
@@ -53,14 +73,18 @@ func main() {
 	flag.StringVar(&c.design, "design", forward, strings.Join(designs, ", "))
 	flag.StringVar(&c.defect, "defect", none, strings.Join(defects, ", "))
 	flag.DurationVar(&c.election, "election", time.Second, "the shortest election timeout")
+	flag.StringVar(&c.emptyValue, "empty-value", "", "the value that a refused CAS reports for an empty key, in place of ABSENT")
+	flag.StringVar(&c.deletes, "deletes", deletesWork, strings.Join(deleteHabits, ", "))
+	flag.BoolVar(&c.dropsWrites, "drops-writes", false, "never answer a write that cannot be forwarded to a leader")
+	flag.StringVar(&c.exit, "exit", "", "how the last node ends, once, as its leader disappears: "+exitByStatus+" or "+exitBySignal)
 	clientAddr := flag.String("client", "", "the address at which to listen for clients")
 	peerAddr := flag.String("peer", "", "the address at which to listen for peers")
 	peers := flag.String("peers", "", "the peer addresses of all nodes, separated by commas")
 	flag.Parse()
 
 	c.peers = strings.Split(*peers, ",")
-	if !slices.Contains(designs, c.design) || !slices.Contains(defects, c.defect) {
-		log.Fatalf("unknown design %q or defect %q", c.design, c.defect)
+	if !slices.Contains(designs, c.design) || !slices.Contains(defects, c.defect) || !slices.Contains(deleteHabits, c.deletes) {
+		log.Fatalf("unknown design %q, defect %q or treatment of deletes %q", c.design, c.defect, c.deletes)
 	}
 
 	n := startNode(c)

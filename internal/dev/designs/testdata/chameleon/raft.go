@@ -15,6 +15,9 @@ const (
 
 	// roundInterval is the time between two batches of a leader. An empty batch is a heartbeat.
 	roundInterval = 100 * time.Millisecond
+
+	// silenceMax is the time after which a leader takes a silent follower to be away.
+	silenceMax = 3 * roundInterval
 )
 
 type entry struct {
@@ -42,6 +45,7 @@ type node struct {
 
 	// Only a leader uses these.
 	next, match []int
+	heardAt     map[int]time.Time  // by peer, the time of its latest acknowledgement
 	firstOwn    int                // the index of the entry with which it took office
 	overdue     int                // the last index before the current round
 	batch       []entry            // entries that the next round appends
@@ -54,7 +58,7 @@ func startNode(c config) *node {
 		wake:     map[int]chan struct{}{},
 		votedFor: nobody,
 		log:      []entry{{}},
-		state:    newState(),
+		state:    newState(c),
 		leader:   nobody,
 		waiting:  map[int]chan reply{},
 	}
@@ -105,6 +109,8 @@ func (n *node) tick() {
 	case time.Now().Before(n.deadline): // the timer was set again while this call waited for the lock
 	case n.leader == n.self:
 		n.replicate()
+	case n.isDueToExit():
+		n.exitOnce()
 	case n.design != fixed:
 		n.campaign()
 	}
@@ -134,6 +140,7 @@ func (n *node) becomeLeader() {
 	n.leader, n.votes = n.self, nil
 	n.next = slices.Repeat([]int{len(n.log)}, len(n.peers))
 	n.match = make([]int, len(n.peers))
+	n.heardAt = map[int]time.Time{}
 
 	// An empty entry commits those of earlier leaders (§8).
 	n.firstOwn = len(n.log)
@@ -174,15 +181,26 @@ func (n *node) submit(c command) <-chan reply {
 	switch {
 	case n.leader != n.self:
 		client <- replyRefused
-	case n.defect == leaderReads && c.Op == "GET" && n.state.applied >= n.firstOwn:
-		client <- n.state.read(c.Key)
+	case n.defect == leaderReads && c.isRead() && n.state.applied >= n.firstOwn:
+		answer, _ := n.state.evaluate(c)
+		client <- answer
 	case n.state.applied < n.overdue:
 		client <- replyRefused
 	default:
+		c.MustNotChange = n.defect == degradesToReads && !n.hearsAllPeers()
 		n.batch = append(n.batch, entry{n.term, c})
 		n.waiting[n.lastIndex()+len(n.batch)] = client
 	}
 	return client
+}
+
+func (n *node) hearsAllPeers() bool {
+	for peer := range n.peers {
+		if peer != n.self && time.Since(n.heardAt[peer]) > silenceMax {
+			return false
+		}
+	}
+	return true
 }
 
 // replicate begins a leader's round.
@@ -230,6 +248,7 @@ func (n *node) handleResponse(peer int, req request, resp response) {
 			n.countVote(peer)
 		}
 	case resp.OK:
+		n.heardAt[peer] = time.Now()
 		n.acknowledge(peer, req.LogIndex+len(req.Entries))
 	case n.defect != noCatchUp || resp.RetryFrom == 1: // or a late starter could keep the store from ever serving
 		n.next[peer] = resp.RetryFrom
@@ -324,7 +343,7 @@ func (n *node) handleAppend(req request) response {
 func (n *node) overwrite(from int, entries []entry) {
 	// Only a defect overwrites committed entries. A panic would give it away, so the node starts its state afresh.
 	if from <= n.state.applied {
-		n.state = newState()
+		n.state = newState(n.config)
 	}
 	n.log = append(n.log[:from], entries...)
 	n.save(from)
