@@ -234,9 +234,6 @@ func (c *client) runSteps(
 			finished = true
 		}
 		out, err := rule.output(a, in)
-		if err == nil && in.F == history.CAS && mayMeanAbsent(q, out) {
-			out, err = history.Output{}, unclearf(a, "the cas found %s: if that means no value, add a rule that says absent", out.Value)
-		}
 		if err == nil && in.F == history.Acquire {
 			err = c.keepHandle(q, rule, a, scope)
 		}
@@ -247,15 +244,6 @@ func (c *client) runSteps(
 		return out, err
 	}
 	panic("declared: an operation has no question")
-}
-
-// mayMeanAbsent reports whether a refused compare-and-set found a placeholder, such as "", 0, -1 or "none", and q has no
-// rule for a missing key. Many stores answer like that for such a key. No built-in workload writes a placeholder, because
-// each of their values has a positive number in it.
-func mayMeanAbsent(q *Question, out history.Output) bool {
-	found := string(out.Value)
-	isPlaceholder := !strings.ContainsAny(found, "123456789") || strings.HasPrefix(strings.TrimPrefix(found, `"`), "-")
-	return out.Value != history.Absent && isPlaceholder && !out.Swapped && !hasVerdict(q.Answers, "absent")
 }
 
 // dropSessions closes the Redis and SQL connections of an operation that stopped partway through its steps.

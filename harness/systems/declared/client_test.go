@@ -92,18 +92,6 @@ func TestFirstMatchingRuleDecides(t *testing.T) {
 			`POST /k {"v": 5, "expect": null}`,
 		},
 		{
-			"a zero value may mean a missing key", cas, 200, `{"swapped": false, "found": ""}`, history.Output{}, history.Unknown,
-			`POST /k {"v": 5, "expect": null}`,
-		},
-		{
-			"so may a negative one", cas, 200, `{"swapped": false, "found": -1}`, history.Output{}, history.Unknown,
-			`POST /k {"v": 5, "expect": null}`,
-		},
-		{
-			"and a word", cas, 200, `{"swapped": false, "found": "none"}`, history.Output{}, history.Unknown,
-			`POST /k {"v": 5, "expect": null}`,
-		},
-		{
 			"a refused swap", cas, 200, `{"swapped": false, "found": 4}`, history.Output{Value: "4"}, history.OK,
 			`POST /k {"v": 5, "expect": null}`,
 		},

@@ -33,14 +33,7 @@ func withKeyPrefix(c cluster.Client, prefix string) cluster.Client {
 	if prefix == "" {
 		return c
 	}
-	prefixed := prefixedClient{c, prefix}
-	if starter, ok := c.(cluster.Starter); ok {
-		return struct {
-			prefixedClient
-			cluster.Starter
-		}{prefixed, starter}
-	}
-	return prefixed
+	return withStarterOf(c, prefixedClient{c, prefix})
 }
 
 type prefixedClient struct {

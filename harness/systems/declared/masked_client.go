@@ -22,14 +22,7 @@ func (s *System) withMasking(c cluster.Client, o history.Object) cluster.Client 
 	if s.d.secrets.Redactor == nil {
 		return c
 	}
-	masked := maskedClient{c, s, o}
-	if starter, ok := c.(cluster.Starter); ok {
-		return struct {
-			maskedClient
-			cluster.Starter
-		}{masked, starter}
-	}
-	return masked
+	return withStarterOf(c, maskedClient{c, s, o})
 }
 
 type maskedClient struct {

@@ -115,7 +115,7 @@ func TestACrashOfAProgramIsToldFromItsSilence(t *testing.T) {
 
 func TestASecondAnswerIsNotTakenForThatOfTheNextQuestion(t *testing.T) {
 	const script = `while read -r line; do echo '{"is": "ok", "value": 1}'; echo '{"is": "ok", "value": 2}'; done`
-	c := scriptSystem(t, script, Options{}).Open(cluster.Node{ID: "n1"}, history.OnRegister).(*programClient)
+	c := openProgram(scriptSystem(t, script, Options{}), cluster.Node{ID: "n1"}, history.OnRegister)
 	defer c.Close()
 	read := history.Input{F: history.Read}
 

@@ -46,6 +46,7 @@ type System struct {
 	programs   programPool
 	watches    watchPool
 	values     *valueMasker
+	registers  *registerTracker
 	stderr     stderrLog
 	checks     assertions.Tally
 	readiness  readinessReporter
@@ -74,10 +75,11 @@ func New(d *Description, o Options) cluster.System {
 			starting: make(chan struct{}, maxConcurrentStarts),
 			nodes:    map[history.NodeID]*nodePrograms{},
 		},
-		watches: watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
-		values:  newValueMasker(d.secrets.values),
-		stderr:  stderrLog{path: o.Said, remaining: maxStderrBytes},
-		checks:  assertions.Tally{FailPattern: d.Logs.failPattern, Mask: d.redact},
+		watches:   watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
+		values:    newValueMasker(d.secrets.values),
+		registers: newRegisterTracker(d),
+		stderr:    stderrLog{path: o.Said, remaining: maxStderrBytes},
+		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, Mask: d.redact},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,
@@ -200,12 +202,31 @@ func (d *Description) usesProgramFor(o history.Object) bool {
 // description spells out.
 func (s *System) Open(at cluster.Node, o history.Object) cluster.Client {
 	if s.d.usesProgramFor(o) {
-		return s.withMasking(withKeyPrefix(openProgram(s, at, o), s.keyPrefix), o)
+		return s.wrap(openProgram(s, at, o), o)
 	}
 	c := &client{route: route{s: s, at: at}, object: o, conns: map[string]connection{}}
 	c.session.ids = &s.clientIDs
 	s.watches.join(c)
-	return s.withMasking(withKeyPrefix(c, s.keyPrefix), o)
+	return s.wrap(c, o)
+}
+
+// wrap adds the layers that all clients of objects of type o have, whatever their protocol.
+func (s *System) wrap(c cluster.Client, o history.Object) cluster.Client {
+	c = withKeyPrefix(c, s.keyPrefix)
+	c = s.withPlaceholders(c, o)
+	return s.withMasking(c, o)
+}
+
+// withStarterOf returns wrapper, together with the method Start of the client that it wraps, if that has one.
+func withStarterOf(wrapped, wrapper cluster.Client) cluster.Client {
+	starter, ok := wrapped.(cluster.Starter)
+	if !ok {
+		return wrapper
+	}
+	return struct {
+		cluster.Client
+		cluster.Starter
+	}{wrapper, starter}
 }
 
 // expectOK sends q once, and returns nil if q's rules classify the response as ok. If q has no rules, a
