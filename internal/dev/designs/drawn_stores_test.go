@@ -23,14 +23,45 @@ var (
 	releases   = flag.String("releases", "", "the releases to compare with: commits or absolute paths, separated by spaces")
 )
 
-// drawnSample has the seeds of the stores that the slow tests run.
-var drawnSample = []uint64{1}
+// drawnSample has the stores that the slow tests run, by their seeds. It has both sides of each rule.
+var drawnSample = map[uint64]string{
+	// A refused cas finds a placeholder: on an empty key, or on one with a value.
+	408: `degrades-to-reads,fixed,plain,3-nodes,register,empty="",deletes-work,recover=10s,rate=10`,
+	62:  `cas-finds-zero,forward,8s,with-leader,3-nodes,register,empty=null,deletes-fail,rate=10`,
+	34:  `cas-finds-zero,refuse,300ms,with-leader,3-nodes,register,empty=-1,deletes-undescribed,recover=6s,rate=10`,
+
+	// Deletes are unclear, leave a tombstone, or do nothing.
+	2:  `none,refuse,300ms,plain,3-nodes,register,empty=null,deletes-unclear,recover=10s`,
+	42: `none,fixed,with-leader,5-nodes,register,empty=0,deletes-tombstone,recover=6s`,
+	38: `deletes-ignored,forward,2s,plain,5-nodes,register,empty=null,deletes-work,available,op-timeout=1s,rate=10`,
+
+	// The store needs all nodes: it promises no availability, or it does.
+	743: `all-must-ack,fixed,with-leader,3-nodes,register,empty=null,deletes-fail,recover=6s,rate=10`,
+	134: `degrades-to-reads,refuse,2s,with-leader,5-nodes,txn-append,available,op-timeout=1s,rate=10`,
+	232: `degrades-to-reads,forward,2s,with-leader,3-nodes,queue,available,op-timeout=1s,rate=20`,
+
+	// A correct store loses a node, or drops writes while its clients are patient.
+	116: `none,refuse,8s,plain,3-nodes,queue,exit=signal,available,rate=20`,
+	790: `none,forward,300ms,with-leader,5-nodes,register,empty=-1,deletes-undescribed,drops-writes,available,recover=6s,op-timeout=12s,rate=0`,
+
+	// A correct store has another workload than registers.
+	175: `none,forward,300ms,with-leader,5-nodes,txn-register,available,recover=10s,rate=10`,
+	17:  `none,redirect,2s,with-leader,3-nodes,queue,available,recover=20s,op-timeout=12s,rate=10`,
+	294: `none,redirect,8s,with-leader,3-nodes,lock,available,rate=20`,
+}
+
+// A change to the draw gives the seeds other stores. The sample then needs new seeds for stores of the same kinds.
+func TestTheSeedsOfTheSampleDrawItsStores(t *testing.T) {
+	for seed, traits := range drawnSample {
+		assert.Equal(t, traits, strings.Join(drawStore(seed).traits(), ","), "seed %d", seed)
+	}
+}
 
 func TestASampleOfDrawnStoresGetsTheRightVerdicts(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	p := newProject(t)
 
-	for _, seed := range drawnSample {
+	for seed := range drawnSample {
 		t.Run(fmt.Sprint("store-", seed), func(t *testing.T) {
 			t.Parallel()
 			r := p.run(t, drawStore(seed), 1)
