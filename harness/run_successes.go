@@ -6,11 +6,6 @@ import (
 	"senkei/history"
 )
 
-// isWrite reports whether a request needs a store that accepts writes. Taking from an empty queue does not.
-func isWrite(in history.Input) bool {
-	return !in.ReadOnly() && in.F != history.Dequeue && in.F != history.Drain && in.F != history.Pop
-}
-
 // successes tracks the latest operations of the history that succeeded.
 type successes struct {
 	writeEnd     time.Duration                    // of the latest acknowledged write
@@ -24,7 +19,7 @@ func (s *successes) add(op history.Op) {
 	}
 	s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
 
-	if op.Changed() && isWrite(op.In) {
+	if op.Wrote() {
 		s.writeEnd = max(s.writeEnd, op.End)
 		if op.In.F.Asks() {
 			s.storedValues++

@@ -122,6 +122,9 @@ type Test struct {
 	// SeededTimers makes Seed decide the random numbers that a simulated program draws in a function of [time.AfterFunc].
 	// It is unset in files written by older versions, whose processes all drew the same ones.
 	SeededTimers bool `json:"seeded_timers,omitempty" part:"setting"`
+	// LoopVersion numbers the rules by which the faults and the clients react to the store's answers, so that a stored
+	// simulation keeps its course. It is 0 in files written by older versions. Runs on real nodes ignore it.
+	LoopVersion int `json:"loop_version,omitempty" part:"setting"`
 	// Dialect says how the run's handwritten schedule was read; see nemesis.LatestDialect. It is 0 if there is no such
 	// schedule, and in runs of dialect 1.
 	Dialect int `json:"dialect,omitempty" part:"setting"`
@@ -322,6 +325,12 @@ func (t Test) traits() traits.Runtime { return traits.Of(t.Runtime) }
 // mustRecover reports whether the rule of package recovery applies. The simulator of plans and Maelstrom's workloads
 // have their own rules for liveness.
 func (t Test) mustRecover() bool { return !t.traits().OwnLivenessRule }
+
+// usesLoopVersion0 reports whether the run repeats a simulation from before [traits.LoopVersion] 1. The simulator of state
+// machines stays at version 0, because its plans record none.
+func (t Test) usesLoopVersion0() bool {
+	return t.traits().InProcess || t.traits().VirtualClock && t.LoopVersion == 0
+}
 
 // followsStore reports whether the store sets the tempo of the run, and the clients adapt to the faults.
 func (t Test) followsStore() bool {

@@ -139,3 +139,13 @@ func (o Op) Looked() bool {
 // Changed reports whether the operation succeeded and was an update. Any successful transaction counts as an
 // update. A compare-and-set counts only if it swapped.
 func (o Op) Changed() bool { return o.Outcome == OK && !o.Looked() }
+
+// Wrote reports whether the operation shows that the store accepts writes. Unlike [Op.Changed], it is false for a
+// transaction that only reads, and for taking from an empty queue or stack. A store may answer those without a quorum.
+func (o Op) Wrote() bool {
+	takesElements := o.In.F == Dequeue || o.In.F == Pop || o.In.F == Drain
+	if takesElements && (o.Out.Value == Absent || o.Out.Value == List()) {
+		return false
+	}
+	return o.Changed() && !o.In.ReadOnly()
+}

@@ -243,9 +243,9 @@ func (s *serviceStats) add(op *history.Op) {
 	if !op.In.ReadOnly() {
 		s.writes++
 	}
-	changed := op.Changed()
+	wrote := op.Wrote()
 	s.lastAsked = max(s.lastAsked, op.Start)
-	if changed {
+	if wrote {
 		s.ended.add(op.End)
 		s.noteRecovery(op)
 	}
@@ -265,11 +265,11 @@ func (s *serviceStats) add(op *history.Op) {
 	if s.periods[p].Health == Lost && op.Start < s.periods[p].From+gracePeriod {
 		return // within the grace period
 	}
-	if !changed && op.Outcome == history.OK {
-		return // a refused compare-and-set was served, but wrote nothing
+	if !wrote && op.Outcome == history.OK {
+		return // it was served, but wrote nothing, as a refused compare-and-set
 	}
 	s.counts[p].Asked++
-	if !changed {
+	if !wrote {
 		return
 	}
 	if s.periods[p].Health != Lost || op.End <= s.periods[p].To {

@@ -243,17 +243,13 @@ func latestLeader(answers []Observation) (newest Observation, found bool) {
 	return newest, found
 }
 
-// isAcknowledgedWrite reports whether op is a write that the store acknowledged. Only such operations show
-// that the store is available, because a store without a quorum may still answer reads.
-func isAcknowledgedWrite(op history.Op) bool { return op.Changed() && !op.In.ReadOnly() }
-
 // firstWrite returns the earliest acknowledged write that both began and ended in the given interval.
 func (r runData) firstWrite(from, to time.Duration) (history.Op, bool) {
 	var first history.Op
 	found := false
 	for _, ops := range r.keys {
 		for _, op := range ops {
-			if op.Start < from || op.End > to || !isAcknowledgedWrite(op) {
+			if op.Start < from || op.End > to || !op.Wrote() {
 				continue
 			}
 			if !found || op.End < first.End {

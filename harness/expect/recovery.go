@@ -157,7 +157,7 @@ func (r runData) longestGap(from, to time.Duration) (longest, since time.Duratio
 	acknowledged := newTimeHistogram(from, to)
 	for _, ops := range r.keys {
 		for _, op := range ops {
-			if isAcknowledgedWrite(op) {
+			if op.Wrote() {
 				acknowledged.add(op.End)
 			}
 		}

@@ -78,7 +78,7 @@ func (lc *lifecycle) watchForTakeover(op history.Op) {
 		}
 
 		e := &s.attempt.expiry
-		isNewUpdate := op.Changed() && op.Start >= s.attempt.injected
+		isNewUpdate := lc.service.wrote(op) && op.Start >= s.attempt.injected
 		if isNewUpdate && !s.hasTarget(op.Node) {
 			e.othersServed = true
 		}

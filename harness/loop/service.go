@@ -34,6 +34,15 @@ type service struct {
 	changes     int  // how many were acknowledged
 	noisy       bool // see Injector.SetNoisy
 	nodes       map[history.NodeID]nodeService
+	isVersion0  bool // see Injector.UseVersion0
+}
+
+// wrote reports whether op counts as an acknowledged write.
+func (s *service) wrote(op history.Op) bool {
+	if s.isVersion0 {
+		return op.Changed()
+	}
+	return op.Wrote()
 }
 
 // nodeService describes the requests that one node has served.
@@ -48,7 +57,7 @@ type nodeService struct {
 
 func (s *service) observe(op history.Op) {
 	isRead := op.Outcome == history.OK && op.In.F == history.Read
-	if !isRead && !op.Changed() {
+	if !isRead && !s.wrote(op) {
 		return
 	}
 	n, took := s.nodes[op.Node], op.End-op.Start

@@ -131,7 +131,7 @@ func (t *Tracker) noteUpdate(op history.Op) {
 		b.Refusal = b.Refusal || isRefused && op.Out.Value != history.Absent
 		b.FailedCAS = b.FailedCAS || op.Outcome == history.Failed
 	}
-	if op.Changed() {
+	if op.Wrote() {
 		b.LongestOutage = max(b.LongestOutage, op.End-cmp.Or(b.lastWrite, op.End))
 		b.lastWrite = op.End
 	}
@@ -144,7 +144,7 @@ func (t *Tracker) noteUpdate(op history.Op) {
 		a.askedAt = map[history.NodeID]time.Duration{}
 	}
 	a.askedAt[op.Node] = cmp.Or(a.askedAt[op.Node], op.Start)
-	a.isServed = op.Changed()
+	a.isServed = op.Wrote()
 	if !a.isServed || len(a.away) == 0 {
 		return
 	}

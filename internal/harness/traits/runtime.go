@@ -53,3 +53,9 @@ func Of(name string) Runtime {
 // SimulatesPrograms reports whether real programs run on a virtual clock. Waiting is then free, but every request costs
 // CPU time.
 func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProcess }
+
+// LoopVersion is the harness.Test.LoopVersion of a new run. Raise it, and keep the former rule for lower values, whenever
+// the same answers of a store would lead to other requests or faults than before.
+//
+// Version 1 waits for real writes, leaves a held lock when a majority must serve, and stops deletes that do not work.
+const LoopVersion = 1

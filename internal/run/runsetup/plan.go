@@ -23,6 +23,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/compose/services"
 	"senkei/internal/harness/promise"
+	"senkei/internal/harness/traits"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -150,6 +151,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t.Started = time.Now().UTC()
 	t.Owner = owner.Self()
 	t.SeededTimers = true
+	t.LoopVersion = traits.LoopVersion
 	if o.Bug != "" {
 		t.Name += "-" + o.Bug
 	}
