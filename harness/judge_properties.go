@@ -68,8 +68,7 @@ type standardCheck struct {
 // standardChecks lists the run's own checks. The comment above each says when it is unknown; judge_verdict.go has the
 // other causes of an unknown run. A check without a comment is only ever valid or invalid, if it has time to finish.
 //
-// A failure is "in doubt" if the store need not be to blame: a fault was not healed or need not be survived, a node
-// that it may need was down, or the cause may be the machine, an upgrade, or the user's description or workload.
+// A failure is "in doubt" if the store need not be to blame. Package blame lists those excuses.
 func standardChecks(own []nemesis.Kind) []standardCheck {
 	kinds := append(nemesis.Kinds(), own...)
 	return []standardCheck{
@@ -100,11 +99,10 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 		{watchCheck, nodesStayUp},
 
 		// Unknown if the run shows too little to decide an expectation of the schedule, as when its fault was not
-		// injected. Also unknown if the expectation failed, but a fault that was unconfirmed, late or skipped may be the
-		// cause.
+		// injected. Also unknown if the expectation failed, but that is in doubt.
 		{generalCheck, ifStopped(dropAdvice, withoutWatches(expectations(kinds)))},
 
-		// Unknown if a healthy majority accepted no write for longer than the time to recover, the faults left a
+		// Unknown if the store owed writes, and accepted none for longer than the time to recover, the faults left a
 		// majority for less than a tenth of a long run, or no operation ran while a kind of fault hit some role.
 		{quorumCheck, withClients(withoutWatches(availability(kinds)))},
 
@@ -257,6 +255,7 @@ func expectations(kinds nemesis.Table) RunProperty {
 		property := expect.Property{
 			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
+			Nodes: r.Test.Nodes, Exits: r.Test.exits(applied), Shortage: r.findShortage,
 		}
 		if r.Test.MajorityServes {
 			property.PromisedRecovery = r.Test.RecoveryTime()
@@ -287,8 +286,9 @@ func availability(kinds nemesis.Table) RunProperty {
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.maySkipFaults(),
 			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
-			Voters:      r.Test.Observed.Voters && len(r.Test.Problems) == 0,
-			Unconfirmed: asPendingKills(r.Test.Deviations),
+			Voters:           r.Test.Observed.Voters && len(r.Test.Problems) == 0,
+			Unconfirmed:      asPendingKills(r.Test.Deviations),
+			MayNeedEveryNode: r.Test.mayNeedEveryNode(), HasWarned: r.Test.warnsOfMajority(),
 		}.WithPeriods(append(r.Test.downtimes(), r.Test.briefStartups(applied, seen)...))))
 	}
 }

@@ -32,7 +32,7 @@ func nodesStayUp(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{"node recovery", func() checker.Verdict {
-		v := record.NodesVerdict(r.excuse(blame.Restart))
+		v := record.NodesVerdict(r.excuse(blame.Failure{Demand: blame.Restart}))
 		if v.Kind == recovery.NoRestart && len(record.Exits) == 0 { // an exit quotes the log by itself
 			for _, line := range nodelog.LastLines(r.Dir.files(), []history.NodeID{record.Down[0].Node}) {
 				v.Reason += " " + textfmt.Sentence(line)
@@ -52,7 +52,7 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 		if r.Test.Recovery.Unreliable && probe.LastWrite > 0 {
 			return recovery.ThinVerdict("No write succeeded")
 		}
-		return probe.Verdict(r.excuse(blame.AnyWrite))
+		return probe.Verdict(r.excuse(blame.Failure{Demand: blame.AnyWrite, Attempts: probe.Failures, IsUnclear: probe.Unclear}))
 	}})
 }
 
@@ -66,7 +66,7 @@ func evidenceAfterHealing(r Recorded) (checker.Property, error) {
 		if r.Test.Recovery.Unreliable {
 			return recovery.ThinVerdict(recovery.Missing(gaps[0]))
 		}
-		return gaps.Verdict(r.excuse(blame.EveryRequest))
+		return gaps.Verdict(r.excuse(blame.Failure{Demand: blame.EveryRequest}))
 	}})
 }
 
@@ -109,13 +109,13 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	}
 	return asProperty(expect.Served{
 		Healed: time.Duration(r.Test.Healed), Within: r.Test.RecoveryTime(),
-		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.AnyOperation),
+		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.Failure{Demand: blame.AnyOperation}),
 		Lasting: r.Test.lastingKinds(),
 	})
 }
 
 // excuse says why the store need not be to blame for having missed a demand after the faults, or returns "".
-func (r Recorded) excuse(demand blame.Demand) string {
+func (r Recorded) excuse(f blame.Failure) string {
 	t := r.Test
 	evidence := blame.Run{
 		Nodes: t.Nodes, Shortage: r.findShortage, Opaque: t.opaqueFaults(), Unsurvivable: t.Recovery.Unsurvivable,
@@ -136,7 +136,7 @@ func (r Recorded) excuse(demand blame.Demand) string {
 		}
 	}
 
-	return evidence.Excuse(blame.Failure{Demand: demand})
+	return evidence.Excuse(f)
 }
 
 // findShortage quotes the first line in which one of the nodes logged that the machine denied it something, or returns "".

@@ -1,12 +1,15 @@
 package harness
 
 import (
+	"slices"
 	"sort"
 	"time"
 
+	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/harness/report"
 	"senkei/history"
+	"senkei/internal/harness/blame"
 	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
@@ -26,6 +29,23 @@ func (t Test) describeRestarts(content *report.Report, polls []expect.Observatio
 			content.CrashKinds = append(content.CrashKinds, d.Name)
 		}
 	}
+}
+
+// exits returns those of the run's downtimes in which a node had exited. The others are slow restarts, which are the store's
+// own doing. Each begins at the earliest time at which the node may have exited.
+func (t Test) exits(applied nemesis.Schedule) (exits []expect.Downtime) {
+	for _, d := range t.downtimes() {
+		beginsAtRestart := slices.ContainsFunc(applied, func(s nemesis.Step) bool {
+			return slices.Contains(s.Fault.Damage().Nodes, d.Node) && (d.From-s.At-s.For).Abs() < inspectInterval/2
+		})
+		hasExited := slices.ContainsFunc(t.Recovery.Exits, func(e cluster.ExitError) bool { return e.Node == d.Node })
+
+		if hasExited || !beginsAtRestart {
+			d.From = max(0, d.From-blame.ExitUncertainty)
+			exits = append(exits, d)
+		}
+	}
+	return exits
 }
 
 // briefStartups returns the times from the restart of a crashed node until it answered a poll, if it missed one first.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/check/facts"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -50,6 +51,8 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 		Recover:        t.RecoveryTime(),
 		MajorityServes: t.MajorityServes && t.Clients >= t.clientsMin(),
 		CrashStop:      t.Crash == CrashStop,
+		KeepsNothing:   t.Crash == KeepsNothing,
+		OpTimeout:      time.Duration(t.OpTimeout),
 	}
 	if t.Profile == nemesis.DefaultMix && !t.canTestMajority() {
 		p.Skip = append(slices.Clip(p.Skip), nemesis.AvailabilityScene)
@@ -76,15 +79,27 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 // whichever nodes are away.
 func (t Test) clientsMin() int { return 2 * len(t.Nodes) }
 
-// canTestMajority reports whether the store is to blame if it accepts no write in [nemesis.AvailabilityScene].
+// canTestMajority reports whether [nemesis.AvailabilityScene] shows if a bare majority of the store serves.
 func (t Test) canTestMajority() bool {
-	// A lock may stay with a client of a dead node, so that the store rightly refuses all others.
-	if w, err := workloads.Named(t.Workload); err == nil && takesLocks(w) {
+	// A lock may stay with a client of a dead node. The clients then turn to other locks, but only to test a promise.
+	if w, err := workloads.Named(t.Workload); err == nil && takesLocks(w) && !t.MajorityServes {
 		return false
 	}
 
 	restartsWithData := t.Crash != KeepsNothing
 	return restartsWithData && t.Clients >= t.clientsMin() && !t.HasOnlyProgram()
+}
+
+// mayNeedEveryNode reports whether the store has in no way said that it serves without a minority: by the promise
+// available, by the promise crash-stop, or by reporting its voters.
+func (t Test) mayNeedEveryNode() bool {
+	return !t.MajorityServes && t.Crash != CrashStop && !t.Observed.Voters
+}
+
+// warnsOfMajority reports whether the run itself warns if a bare majority accepts no write; see [run.recordMajority].
+func (t Test) warnsOfMajority() bool {
+	isPlanned := slices.ContainsFunc(t.Plays, func(p facts.Play) bool { return p.Scene == nemesis.AvailabilityScene })
+	return isPlanned && t.canTestMajority()
 }
 
 // drawSchedule draws from the mix with the given name or, if that is empty, from all of p.Kinds.

@@ -50,6 +50,10 @@ type Profile struct {
 	// that need a restart, and a handwritten schedule must do without them. A drawn schedule still has too many kills, until
 	// it has gone through [Profile.FitCrashStop].
 	CrashStop bool
+	// KeepsNothing is set if a node may restart without its data.
+	KeepsNothing bool
+	// OpTimeout is how long a client waits for an answer, or 0 if that is not known.
+	OpTimeout time.Duration
 }
 
 // The defaults suit a cluster that elects a leader in about a second. They give it enough time to notice each fault,

@@ -31,6 +31,7 @@ type Draws struct {
 	seesFollowers bool
 	// promisedFailover is the time within which a majority must serve on its own, or 0 if the store does not promise that.
 	promisedFailover time.Duration
+	opTimeout        time.Duration // see Profile.OpTimeout
 
 	// isBrisk asks for short pauses, because many scenes are to fit into one minute.
 	isBrisk bool

@@ -63,6 +63,12 @@ func (d *Draws) killUntilOthersServe(minority Spec, after Event) Step {
 	if d.promisedFailover > 0 {
 		s.For = d.promisedFailover + d.drawFailoverHold()
 		s.Expect = Expectations{{ExpectRecovery, d.promisedFailover.String()}}
+
+		// The store is blamed only for writes that came late. Clients whose earlier writes were lost in the election must
+		// have the time to give up on them, and to send others.
+		if 2*d.opTimeout > d.promisedFailover {
+			s.For += d.opTimeout
+		}
 	}
 	return s
 }

@@ -52,7 +52,7 @@ func (p Profile) takeoverLimit() time.Duration {
 		limit = min(limit, p.Duration/4)
 	}
 
-	// A store that needs its primary must not seem to hang, which would make the run unknown.
+	// A store that promises no takeover may need its primary, so the wait ends well within its time to recover.
 	if p.Recover > 0 && !p.MajorityServes {
 		limit = min(limit, 2*p.Recover/3)
 	}

@@ -67,6 +67,9 @@ func (s scene) lacks(p Profile) error {
 	if p.CrashStop && s.restarts {
 		return fmt.Errorf("%w, and this scene needs nodes that can restart", ErrBeyondCrashStop)
 	}
+	if s.name == AvailabilityScene && p.MajorityServes && p.KeepsNothing {
+		return errors.New("the store may restart without its data, and the promise `available` does not cover such a node")
+	}
 
 	if s.request != "" {
 		request, err := p.Kinds.Named(s.request)
@@ -178,7 +181,7 @@ func (p Profile) sceneDraws(rng *rand.Rand) *Draws {
 		seesFollowers: p.knowsLeader() && len(voters) >= 3 && !p.CrashStop,
 	}
 	if p.MajorityServes {
-		d.promisedFailover = p.Recover
+		d.promisedFailover, d.opTimeout = p.Recover, p.OpTimeout
 	}
 	return d
 }

@@ -28,6 +28,9 @@ type View struct {
 	Now  time.Duration // since the run's clock began
 	Free []Client      // idle clients, ordered by slot
 	Rand *rand.Rand
+	// NeedsWrite is set while the store is judged by whether it accepts a write. A generator should then not insist on
+	// requests that a correct store may keep refusing.
+	NeedsWrite bool
 }
 
 // Client describes one of a run's clients.

@@ -107,7 +107,13 @@ func (k *keyedPhase) Next(v View) Next {
 		return Next{Status: Pending}
 	}
 	c := pick(v.Rand, v.Free)
-	return k.nextIn(k.groups[c.Slot], c, v.Rand)
+	group := k.groups[c.Slot]
+
+	// The holder of a lock may be a client of a dead node, but the lock of a new key is certainly free.
+	if l, isLock := group.generator.(*lock); isLock && v.NeedsWrite && l.refused >= stuckAfter {
+		group.left = 0
+	}
+	return k.nextIn(group, c, v.Rand)
 }
 
 // nextIn returns a request of client c on the key of the given group.

@@ -48,6 +48,11 @@ type Availability struct {
 	ProgramStartTimeout time.Duration
 	// Unconfirmed holds the faults that may have been in force besides Applied, each from its Begun to its At.
 	Unconfirmed nemesis.Schedule
+	// MayNeedEveryNode is set if the store does not promise that a majority serves. Within then applies only to the time
+	// without any fault, and a longer gap under a fault gets a warning.
+	MayNeedEveryNode bool
+	// HasWarned leaves out that warning, because the run has given it already.
+	HasWarned bool
 }
 
 // writeWithoutQuorum is the kind of the only violation of [Availability].
@@ -65,6 +70,11 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(probablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
 	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
 
+	silence, since := a.longestOwedSilence(s)
+	isTooLong := func(silence, since time.Duration) bool {
+		return silence > a.Within && s.writeAttempted(since, since+silence-a.Within)
+	}
+
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
 	switch {
 	case e.Lost.Acknowledged > 0 && a.Voters:
@@ -73,10 +83,8 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		v.Reason = fmt.Sprintf("%s's %s on %s succeeded at %s, when no node was connected to a majority",
 			s.unbackedWrite.Who(), s.unbackedWrite.In.F, s.unbackedWrite.Node, formatTime(s.unbackedWrite.End))
 		e.Sentences = append([]string{v.Reason}, e.Sentences...)
-	case e.Healthy.Silence > a.Within && s.writeAttempted(e.Healthy.Since, e.Healthy.Since+e.Healthy.Silence-a.Within):
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
-		v.Reason = fmt.Sprintf("no write succeeded for %s from %s on, although %s",
-			formatDelay(e.Healthy.Silence), formatTime(e.Healthy.Since), termsFor(a.Roles.For(a.Nodes)).condition)
+	case isTooLong(silence, since):
+		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, a.describeSilence(silence, since)
 	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
 		v.Status, v.Summary = checker.Unknown, checker.NothingProved
 		v.Kind = checker.ThinEvidence
@@ -91,17 +99,46 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 			v.Kind = checker.ThinEvidence
 		}
 	}
+
+	if v.Status == checker.Valid && isTooLong(e.Healthy.Silence, e.Healthy.Since) && !a.HasWarned {
+		v.Reason = textfmt.Sentence(a.describeSilence(e.Healthy.Silence, e.Healthy.Since)) +
+			" If the store must survive that, add `available: majority` to its promise."
+	}
+
 	if stalled > time.Second {
 		overload := fmt.Sprintf("This machine was overloaded: Senkei itself stood still for %s. "+
 			"The figures on availability leave that time out.", formatTime(stalled))
 		if v.Status == checker.Valid {
-			v.Reason = overload // a note of the result, which summaries of many runs repeat
+			v.Reason = strings.TrimSpace(v.Reason + " " + overload) // a note of the result, which summaries of many runs repeat
 		} else {
 			e.Sentences = append(e.Sentences, overload)
 			e.Caveats = append(e.Caveats, overload)
 		}
 	}
 	return v
+}
+
+// longestOwedSilence returns the length and the start of the longest time without a write in which the store owed one.
+func (a Availability) longestOwedSilence(s *serviceStats) (longest, since time.Duration) {
+	faults := slices.Concat(a.Applied, a.Unconfirmed)
+	slices.SortStableFunc(faults, func(x, y nemesis.Step) int { return cmp.Compare(x.Start(), y.Start()) })
+
+	for _, p := range a.Periods {
+		if p.Health != Healthy {
+			continue
+		}
+		for _, owed := range blame.Owed(history.Period{From: p.From, To: p.To}, !a.MayNeedEveryNode, faults) {
+			if silence, start := s.ended.gap(owed.From, owed.To); silence > longest {
+				longest, since = silence, start
+			}
+		}
+	}
+	return longest, since
+}
+
+func (a Availability) describeSilence(silence, since time.Duration) string {
+	return fmt.Sprintf("no write succeeded for %s from %s on, although %s",
+		formatDelay(silence), formatTime(since), termsFor(a.Roles.For(a.Nodes)).condition)
 }
 
 // A run of at least starvedRunMin proves too little if the cluster was [Lost] for more than starvedPercent of it. A

@@ -10,6 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/blame"
 	"senkei/nemesis"
 )
 
@@ -71,6 +72,14 @@ type Property struct {
 	Deviations []nemesis.Deviation
 	// PromisedRecovery is the time within which the store promises that a majority serves, or 0 if it does not.
 	PromisedRecovery time.Duration
+
+	// Exits holds the times in which one of the Nodes may have been down because it had exited. An expectation that fails
+	// because of one is Unknown.
+	Exits []Downtime
+	Nodes []history.NodeID
+	// Shortage, if not nil, quotes a line in which one of the given nodes logged that the machine denied it something.
+	// It returns "" if there is none.
+	Shortage func([]history.NodeID) string
 }
 
 // Name returns "expectations", the name under which the verdict is reported.
@@ -86,8 +95,12 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	isPartial := func(s history.Span) bool { return s.Certain().Start == s.End && slices.Contains(p.Partial, s.End) }
 	faults = slices.DeleteFunc(slices.Clone(faults), isPartial)
 
-	terms := termsFor(p.Roles.For(nil))
-	seen := runData{p.Observations, keys, faults, p.Periods, p.Applied, terms, p.Lasting, p.Deviations, p.PromisedRecovery}
+	seen := runData{
+		observations: p.Observations, keys: keys, faults: faults, periods: p.Periods, applied: p.Applied,
+		terms: termsFor(p.Roles.For(nil)), lasting: p.Lasting, deviations: p.Deviations, promisedRecovery: p.PromisedRecovery,
+	}
+	seen.evidence = p.evidence(seen)
+
 	var parts []checker.Verdict
 	for _, e := range p.Expected {
 		parts = append(parts, e.check(seen)...)
@@ -181,6 +194,7 @@ type runData struct {
 	lasting          []string // see Property.Lasting
 	deviations       []nemesis.Deviation
 	promisedRecovery time.Duration
+	evidence         blame.Run
 }
 
 // withoutCrashedNodes returns r without the polls of the nodes that never came back.

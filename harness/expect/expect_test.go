@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,6 +68,9 @@ func (s scene) judge(what string) checker.Verdict {
 		PromisedRecovery: s.promised,
 	}, s.history)
 }
+
+// refusedAt returns a write that fails at the given time.
+func refusedAt(at float64) []history.Op { return []history.Op{write(at, at+0.1, history.Failed)} }
 
 // write returns a client's write with the given outcome.
 func write(from, to float64, outcome history.Outcome) history.Op {
@@ -198,14 +202,15 @@ func TestExpectationVerdicts(t *testing.T) {
 		{"nobody who tried to", "commits: some", newScene(growing, write(1, 1.1, history.OK)), unknown},
 
 		{"service all the time", "available: true", newScene(growing, steady(3, 15)...), valid},
-		{"service with a hole", "available: true", newScene(growing, append(steady(3, 6), steady(9, 15)...)...), invalid},
+		{"service with a hole", "available: true", newScene(growing, slices.Concat(steady(3, 6), refusedAt(7), steady(9, 15))...), invalid},
+		{"a hole in which nobody asked", "available: true", newScene(growing, slices.Concat(steady(3, 6), steady(9, 15))...), unknown},
 		{"service of which nobody knows the end", "available: true", newScene(growing, steady(3, 6)...), unknown},
 		{"no service", "available: false", newScene(growing, attempts()...), valid},
 		{"service where there is to be none", "available: false", newScene(growing, attempts(write(8, 8.1, history.OK))...), invalid},
 		{"nobody who asked", "available: false", newScene(growing, write(1, 1.1, history.OK)), unknown},
 
 		{"service again", "recovers-within: 2s", newScene(electing("n2", 11), attempts(write(11, 11.2, history.OK))...), valid},
-		{"service too late", "recovers-within: 2s", newScene(electing("n2", 14), attempts(write(14, 14.2, history.OK))...), invalid},
+		{"service too late", "recovers-within: 2s", newScene(electing("n2", 14), append(refusedAt(11), attempts(write(14, 14.2, history.OK))...)...), invalid},
 		{"answers that nobody understands", "recovers-within: 2s", newScene(electing("n2", 14), attempts(unparsedWrite(10.5, 10.6), write(14, 14.2, history.OK))...), unknown},
 		{"an outage of answers that nobody understands", "available: true", newScene(growing, write(3.9, 4, history.OK), unparsedWrite(6, 6.1), write(15, 15.1, history.OK)), unknown},
 		{"a refusal that nobody understands", "available: false", newScene(growing, unparsedWrite(7, 7.1)), unknown},

@@ -7,6 +7,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/check/election"
+	"senkei/internal/harness/blame"
 )
 
 // A step of a fault schedule can expect a new leader ("new"), no leader ("none") or exactly one leader
@@ -54,9 +55,18 @@ func (e Expectation) checkNewLeader(seen runData, window history.Span) checker.V
 		return unknown("%s had taken the lead from %s%s just before the fault began",
 			before.Node, led, before.inTerm())
 	default:
-		return violated("a new leader after %s was expected between %s and %s; none was seen",
-			before.Node, formatTime(window.Start), formatTime(window.End))
+		return seen.unlessExcused(window.Start, window.End, violated(
+			"a new leader after %s was expected between %s and %s; none was seen",
+			before.Node, formatTime(window.Start), formatTime(window.End)))
 	}
+}
+
+// unlessExcused returns the violation of a store that elected no leader between the two times, or else its excuse.
+func (r runData) unlessExcused(from, to time.Duration, violation checker.Verdict) checker.Verdict {
+	if excuse := r.excuse(blame.Election, from, to); excuse != "" {
+		return unknown("%s", excuse)
+	}
+	return violation
 }
 
 // checkNoLeader checks that no node claims leadership after the grace period.
@@ -94,20 +104,23 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))
 	}
 
+	leaderless := func(from, to time.Duration) checker.Verdict {
+		return seen.unlessExcused(from, to, violated("a leader was expected all the time; no node led between %s and %s",
+			formatTime(from), formatTime(to)))
+	}
+
 	hasLeader, latest := false, from
 	for _, o := range answers {
 		if !o.Leads {
 			continue
 		}
 		if gap := o.Told - latest; gap > gracePeriod {
-			return violated("a leader was expected all the time; no node led between %s and %s",
-				formatTime(latest), formatTime(o.Told))
+			return leaderless(latest, o.Told)
 		}
 		hasLeader, latest = true, o.Told
 	}
 	if !hasLeader || window.End-latest > gracePeriod {
-		return violated("a leader was expected all the time; no node led between %s and %s",
-			formatTime(latest), formatTime(window.End))
+		return leaderless(latest, window.End)
 	}
 	newest, _ := latestLeader(answers)
 	return met("%s led%s, and no two nodes led in one term", newest.Node, newest.inTerm())

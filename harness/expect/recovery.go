@@ -39,42 +39,53 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 			formatTime(window.Start), formatTime(window.End), seen.terms.condition)
 	}
 
-	demand := blame.Expectation
-	if e.Within() == seen.promisedRecovery {
-		demand = blame.Majority
-	}
-
-	// Look for a successful write within the deadline after each of these moments. A missed deadline is a
-	// violation only if the majority was certainly healthy and the clients were still running.
+	// Look for a successful write within the deadline after each of these moments.
 	var took time.Duration
 	for _, from := range moments {
 		op, served := seen.firstWrite(from, from+e.Within())
-		doubt := seen.excuse(demand, from, from+e.Within())
-		deviation, isUpset := e.findDeviation(seen, history.Span{Start: from, End: from + e.Within()})
-		switch {
-		case served:
-			took = max(took, op.End-from)
-		case !seen.observedUntil(from+e.Within()) || seen.clientsStoppedBefore(from+e.Within()):
-			return unknown("the run ended before %v had passed since %s", e.Within(), formatTime(from))
-		case !seen.isHealthyDuring(from, from+e.Within()):
-			return unknown("no write succeeded within %v of %s, but it is not certain that %s",
-				e.Within(), formatTime(from), seen.terms.condition)
-		case isUpset:
-			return unknown("no write succeeded within %v of %s, but %s", e.Within(), formatTime(from), describeDeviation(deviation))
-		case doubt != "":
-			return unknown("%s", doubt)
-		case demand == blame.Majority:
-			v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
-				"The store promises `available: majority`, and that is its whole time to recover.",
-				window.Text, e.Within(), formatTime(from), seen.terms.condition)
-			v.Summary = "a majority did not serve"
-			return v
-		default:
-			return violated("a write was expected to succeed within %v of %s, when %s again; none did",
-				e.Within(), formatTime(from), seen.terms.condition)
+		if !served {
+			return e.checkMissedDeadline(seen, window, from)
 		}
+		took = max(took, op.End-from)
 	}
 	return met("the first write succeeded at most %s after %s again", formatDelay(took), seen.terms.condition)
+}
+
+// checkMissedDeadline returns the verdict on a store that accepted no write within the deadline that began at "from". That
+// is a violation only if the majority was certainly healthy, the clients were still running, and the store has no excuse.
+func (e Expectation) checkMissedDeadline(seen runData, window history.Span, from time.Duration) checker.Verdict {
+	deadline := from + e.Within()
+	switch {
+	case !seen.observedUntil(deadline) || seen.clientsStoppedBefore(deadline):
+		return unknown("the run ended before %v had passed since %s", e.Within(), formatTime(from))
+	case !seen.isHealthyDuring(from, deadline):
+		return unknown("no write succeeded within %v of %s, but it is not certain that %s",
+			e.Within(), formatTime(from), seen.terms.condition)
+	}
+
+	failure := blame.Failure{Demand: blame.Expectation, From: from, To: deadline}
+	if e.Within() == seen.promisedRecovery {
+		failure.Demand = blame.Majority
+	}
+	if deviation, found := e.findDeviation(seen, history.Span{Start: from, End: deadline}); found {
+		failure.Deviation = describeDeviation(deviation)
+	}
+	if _, servedLate := seen.firstWrite(from, window.End); !servedLate && seen.isHealthyDuring(from, window.End) {
+		failure.Until = window.End
+	}
+	if excuse := seen.evidence.Excuse(failure); excuse != "" {
+		return unknown("%s", excuse)
+	}
+
+	if failure.Demand == blame.Expectation {
+		return violated("a write was expected to succeed within %v of %s, when %s again; none did",
+			e.Within(), formatTime(from), seen.terms.condition)
+	}
+	v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
+		"The store promises `available: majority`, and that is its whole time to recover.",
+		window.Text, e.Within(), formatTime(from), seen.terms.condition)
+	v.Summary = "a majority did not serve"
+	return v
 }
 
 // firstHealthy returns the earliest time t >= "from" at which the cluster is Healthy. If the cluster is never

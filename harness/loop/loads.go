@@ -80,6 +80,11 @@ func (l *loads) isTestingMajority() bool {
 	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.isInjected() && s.testsMajority() })
 }
 
+// isTestingPromise is like isTestingMajority, but only for a store that has promised such a write.
+func (l *loads) isTestingPromise() bool {
+	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.isInjected() && s.testsMajority() && len(s.Expect) > 0 })
+}
+
 // isDown reports whether a fault has killed or paused node n.
 func (l *loads) isDown(n history.NodeID) bool {
 	return slices.ContainsFunc(l.steps(), func(s *step) bool {

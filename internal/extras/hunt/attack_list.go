@@ -31,10 +31,8 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 		h.addAddressSwaps(t)
 	}
 
-	// A lock may rightly stay with a client of the dead node, and then no write succeeds. Under crash-stop, every kill
-	// tests the promise. A follower that restarts empty cannot complete a majority.
-	returnsWithData := !h.isCrashStop && t.Crash != harness.KeepsNothing
-	if main := h.attacks[0]; t.MajorityServes && !main.takesLocks() && returnsWithData {
+	// Under crash-stop, every kill tests the promise.
+	if main := h.attacks[0]; t.MajorityServes && !h.isCrashStop {
 		h.attacks = append(h.attacks, &Attack{
 			Name: nemesis.AvailabilityScene, Workload: main.Workload, Nodes: main.Nodes, Status: NotReached,
 			stage: opening, object: main.object,

@@ -1,4 +1,24 @@
-// Package blame decides whether the store is to blame for a time without service.
+// Package blame decides whether the store is to blame for a time without service. Every check of availability and
+// recovery asks it, and this file has the whole rule.
+//
+// A time without writes makes a run INVALID only if the store has missed a [Demand], and none of the excuses below
+// applies. With an excuse, the run is UNKNOWN, and its verdict quotes the excuse.
+//
+// Only [history.Op.Wrote] shows that the store accepts writes, whatever the workload. A read, a read-only transaction, a
+// refused compare-and-set or a dequeue from an empty queue does not.
+//
+// A time without writes that misses no demand is never INVALID:
+//
+//   - If the faults leave no healthy majority, the store owes nothing. The run can be VALID.
+//   - If they leave one, but the store does not promise that a majority serves, it owes nothing while a fault is in force,
+//     however short its time to recover. The run can be VALID, with a warning. See [Owed].
+//   - If the store owed writes, and accepted none for longer than its time to recover, but did so again in the end, the run
+//     is UNKNOWN. The cause may be a busy machine.
+//
+// A demand is missed only if the run has watched for all of its time. If the run ended first, or another fault took the
+// majority away before then, the run is UNKNOWN. After the faults, that time does not include a stall of Senkei, and begins
+// anew with each answer that was not understood. The requests must also have reached the store, and have worked before: if
+// no write ever succeeded, or most failed throughout the run, it is UNKNOWN too.
 package blame
 
 import (
@@ -14,48 +34,97 @@ type Demand uint8
 
 // The demands.
 const (
-	// Expectation is a step's `available: true`, `commits: some` or `recovers-within`.
+	// Expectation is an expect that the user wrote in a step of the schedule: `available: true`, `recovers-within`,
+	// `commits: some`. It binds every store, whatever it promises.
 	Expectation Demand = 1 << iota
-	// Majority is the promise `available: majority`.
+	// Election is a step's `leader: new` or `leader: one`.
+	Election
+	// Majority is the promise `available: majority`: while a minority is away, some write succeeds within times.recover.
+	// It is demanded only under the faults that Senkei plans for this, such as [nemesis.AvailabilityScene], which last
+	// until a write succeeds or that time is over.
 	Majority
-	// AnyOperation demands that some operation succeeds after the faults.
+
+	// The remaining demands bind every store. They are due times.recover after the last fault has ended.
+
+	// AnyOperation demands that some operation succeeds again.
 	AnyOperation
-	// AnyWrite demands that some write succeeds after the faults.
+	// AnyWrite demands that some write succeeds again.
 	AnyWrite
-	// EveryRequest demands that each node, key and kind of request works again after the faults.
+	// EveryRequest demands that each node, key and kind of request works again, if it did before. The store as a whole serves
+	// then, and package recovery knows which requests a correct one may refuse.
 	EveryRequest
-	// Restart demands that each node starts again after the faults.
+	// Restart demands that each node starts again.
 	Restart
 
 	duringFaults = Expectation | Majority
 	afterFaults  = AnyOperation | AnyWrite | EveryRequest | Restart
 )
 
-// excuses lists every reason why a correct store may miss a demand.
+// excuses lists every reason why a correct store may miss a demand, each with the demands that it excuses.
 var excuses = []struct {
 	demands Demand
 	find    func(Run, Failure) string
 }{
-	{duringFaults, Run.unclearAnswer},
-	{duringFaults, Run.silentClient},
-	{duringFaults, Run.heldWrites},
-	{duringFaults, Run.stall},
-	{Majority, Run.scarceWrites},
+	// The faults were not as scheduled: one was unconfirmed, unhealed or late, and the store has not served since.
+	{duringFaults, Run.deviation},
+	// A node exited although no fault told it to, as when the kernel kills it. It either did so during the time in
+	// question, or no healthy majority was left without it.
+	{duringFaults | Election, Run.exit},
 
+	// The store may have accepted a write whose answer Senkei did not understand.
+	{duringFaults | AnyWrite, Run.unclearAnswer},
+	// Only writes of silent client programs failed, and the programs may be what hangs.
+	{duringFaults, Run.silentClient},
+	// Senkei held back the writes, because a step's load says so.
+	{duringFaults, Run.heldWrites},
+	// Senkei itself stood still for most of the time.
+	{duringFaults, Run.stall},
+	// No request failed or had to wait, so nobody asked the store in vain.
+	{Expectation, Run.idleClients},
+	// The nodes that might have accepted a write got none in the second half of the time: the rate was low, their clients
+	// still waited for earlier answers, or they asked only for locks that may have been held.
+	{Majority, Run.scarceWrites},
+	// Fewer than [FailuresMin] writes were tried.
+	{AnyWrite, Run.fewAttempts},
+
+	// A node was down in the end, and the store may need it.
 	{AnyWrite | EveryRequest, Run.neededNode},
+	// A node cannot start, but it was upgraded, or hit by one of the user's own faults.
 	{AnyOperation | Restart, Run.damagedNode},
+	// A fault may still be in force, or a correct store need not survive it.
 	{afterFaults, Run.lastingFault},
-	{AnyWrite | EveryRequest, Run.machine},
+	// A node logged that the machine denied it memory, disk space, files or its port. After the faults, it also counts if
+	// something outside the run killed a node at any time.
+	{Majority | AnyWrite | EveryRequest, Run.machine},
+	// Senkei chose the requests, and they may not suit the user's own workload.
 	{EveryRequest, Run.ownWorkload},
+	// Senkei did not start the nodes, so the route to them may be broken.
 	{AnyOperation | EveryRequest, Run.endpoints},
+	// A node was down, and was not shown to be unable to start.
 	{AnyOperation, Run.untriedRestart},
+	// The machine denied something to a node that is down, or something outside the run killed it.
 	{AnyOperation | Restart, Run.machineOfDownNodes},
 }
 
-// Failure is a demand that the store has missed. From and To are set only for a demand during the faults.
+// FailuresMin is how often a start or a request must fail after the faults before the store is blamed. Time alone is not
+// enough, because the whole machine may have been suspended.
+const FailuresMin = 3
+
+// Failure is a demand that the store has missed.
 type Failure struct {
-	Demand   Demand
+	Demand Demand
+
+	// During the faults, From and To bound the time in which a write was due.
 	From, To time.Duration
+	// Until, if it is later than To, is how long the store went on to accept no write under the same fault.
+	Until time.Duration
+	// Deviation describes a fault that was not as scheduled, and may have been in force in that time.
+	Deviation string
+
+	// For AnyWrite, Attempts counts the failed writes. IsUnclear is set if the last was not sent, or its answer was not
+	// understood.
+	Attempts  int
+	IsUnclear bool
 }
 
 // Excuse returns a sentence that says why the store need not be to blame for f, or "" if it is to blame.
@@ -71,8 +140,35 @@ func (r Run) Excuse(f Failure) string {
 	return ""
 }
 
+// Owed returns the parts of a period with a healthy majority in which the store owes writes. That is the whole period if it
+// promises that a majority serves. Any other store may need each of its nodes, so it owes nothing under one of the faults,
+// which must be in order of their start.
+func Owed(healthy history.Period, promisesMajority bool, faults nemesis.Schedule) (owed []history.Period) {
+	if promisesMajority {
+		return []history.Period{healthy}
+	}
+
+	from := healthy.From
+	for _, s := range faults {
+		if to := min(s.Start(), healthy.To); from < to {
+			owed = append(owed, history.Period{From: from, To: to})
+		}
+		from = max(from, s.At+s.For)
+	}
+
+	if from < healthy.To {
+		owed = append(owed, history.Period{From: from, To: healthy.To})
+	}
+	return owed
+}
+
 // Run holds the evidence from which excuses follow.
 type Run struct {
+	Nodes []history.NodeID
+	// Shortage quotes a line in which one of the nodes logged that the machine denied it something, or returns "". It may
+	// be nil.
+	Shortage func([]history.NodeID) string
+
 	// These fields are needed for the demands during the faults.
 	Keys    iter.Seq2[string, []history.Op]
 	Applied nemesis.Schedule
@@ -80,15 +176,16 @@ type Run struct {
 	Stalls []history.Period
 	// Leader returns the node that the status polls of an interval show to lead, or "".
 	Leader func(from, to time.Duration) history.NodeID
+	// Exits lists the times in which a node was down because it had exited.
+	Exits []Exit
+	// KeptMajority reports whether the faults and Exits left a healthy majority throughout an interval.
+	KeptMajority func(from, to time.Duration) bool
 
 	// These fields are needed for the demands after the faults.
-	Nodes []history.NodeID
 	// Down lists the nodes that were not up in the end, and Unstartable those of them that have had all their time to start.
 	Down, Unstartable []history.NodeID
 	// Exited lists the nodes that exited on their own, and Killed those of them that something outside the run killed.
 	Exited, Killed []history.NodeID
-	// Shortage quotes a line in which one of the nodes logged that the machine denied it something, or returns "".
-	Shortage func([]history.NodeID) string
 	// Opaque lists the user's own faults whose effects Senkei cannot know.
 	Opaque []nemesis.Definition
 	// Unsurvivable describes the first fault that a correct store need not recover from, if there was one.

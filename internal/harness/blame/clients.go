@@ -3,7 +3,6 @@ package blame
 import (
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"time"
 
@@ -16,7 +15,23 @@ import (
 // This file finds the excuses that lie with Senkei and its clients: they did not ask the store to write, or did not get its
 // answer.
 
-func (r Run) unclearAnswer(f Failure) string { return UnclearWrite(r.Keys, f.From, f.To) }
+func (r Run) unclearAnswer(f Failure) string {
+	switch {
+	case f.Demand&duringFaults != 0:
+		return UnclearWrite(r.Keys, f.From, f.To)
+	case f.IsUnclear:
+		return "The description or the client may be at fault"
+	default:
+		return ""
+	}
+}
+
+func (Run) fewAttempts(f Failure) string {
+	if f.Attempts >= FailuresMin {
+		return ""
+	}
+	return "These are too few to blame the store"
+}
 
 // UnclearWrite looks for a write that overlaps the interval and got a reply that Senkei could not parse. The store may
 // have acknowledged such a write. The result describes the write, or is "" if there is none.
@@ -89,43 +104,23 @@ func (r Run) failedLateWrite(f Failure, except []history.NodeID) bool {
 	return false
 }
 
-// ampleWritesPerNode is the number of writes for each node at which chance hardly leaves one of the nodes without any.
-const ampleWritesPerNode = 10
+// longWait is how long a request must wait for its answer to show that the store does not serve.
+const longWait = 500 * time.Millisecond
 
-// scarceWrites says so if a node that might have accepted a write got none in the second half of the interval, as
-// happens at a low rate. Earlier writes do not count, because they may have met an election.
-func (r Run) scarceWrites(f Failure) string {
-	middle := f.middle()
-	failed, total := map[history.NodeID]int{}, 0 // has an entry for each node with clients
+// idleClients says so if no request failed or waited in the interval. Reads count too, because clients that all wait for a
+// read send no write.
+func (r Run) idleClients(f Failure) string {
+	waitMin := min(longWait, (f.To-f.From)/2)
 	for _, ops := range r.Keys {
-		for _, op := range ops {
-			count := failed[op.Node]
-			overlaps := op.Start < f.To && (op.End >= middle || !op.Ended())
-			if overlaps && !op.In.ReadOnly() && op.Outcome != history.OK {
-				count++
-				total++
+		for i := range ops {
+			op := &ops[i]
+			overlaps := op.Start < f.To && (op.End >= f.From || !op.Ended())
+			if overlaps && (op.Outcome != history.OK || op.End-op.Start >= waitMin) {
+				return ""
 			}
-			failed[op.Node] = count
 		}
 	}
-
-	// Followers may refuse writes. So either the leader must have been asked, or else each node that is up.
-	leader := r.Leader(middle, f.To)
-	isLeaderless := leader == "" && r.Leader(0, f.From) != ""
-	if total >= ampleWritesPerNode*len(failed) || leader != "" && failed[leader] > 0 || isLeaderless && total > 0 {
-		return ""
-	}
-
-	for _, n := range slices.Sorted(maps.Keys(failed)) {
-		isHit := slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
-			return s.At <= middle && middle < s.At+s.For && slices.Contains(nemesis.HitBy(s.Fault), n)
-		})
-		if total == 0 || failed[n] == 0 && !isHit {
-			return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: "+
-				"raise --rate, or lower --reads", formatTime(f.From), formatTime(f.To))
-		}
-	}
-	return ""
+	return fmt.Sprintf("no client tried to write between %s and %s", formatTime(f.From), formatTime(f.To))
 }
 
 // stall says so if Senkei itself stood still for most of the interval, as on a laptop that slept.

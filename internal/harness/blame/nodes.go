@@ -3,11 +3,44 @@ package blame
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"senkei/history"
 )
 
 // This file finds the excuses that lie with the faults, the machine and the user's setup.
+
+func (Run) deviation(f Failure) string {
+	if f.Deviation == "" {
+		return ""
+	}
+	return fmt.Sprintf("no write succeeded within %v of %s, but %s", f.To-f.From, formatTime(f.From), f.Deviation)
+}
+
+// Exit is a time in which a node was down because it had exited. The exit itself came up to [ExitUncertainty] after From.
+type Exit struct {
+	Node     history.NodeID
+	From, To time.Duration
+}
+
+// ExitUncertainty is how long a run may take to notice an exit, since it inspects the nodes only now and then.
+const ExitUncertainty = 2 * time.Second
+
+func (r Run) exit(f Failure) string {
+	for _, e := range r.Exits {
+		if e.From >= f.To || e.To <= f.From {
+			continue
+		}
+
+		// The loss of a node may cost an election, for which the store has not had its whole time.
+		isRecent := e.From+ExitUncertainty >= f.From
+		if isRecent || !r.KeptMajority(f.From, f.To) {
+			return fmt.Sprintf("the store did not serve between %s and %s, but %s had exited, and no fault did that",
+				formatTime(f.From), formatTime(f.To), e.Node)
+		}
+	}
+	return ""
+}
 
 // OwnWorkload is the excuse for a workload that is not built in, whose rules the probe does not know.
 const OwnWorkload = "Senkei chose the keys and values of these requests, and they may not suit your workload"
@@ -92,6 +125,9 @@ func (r Run) machineOf(nodes []history.NodeID) string {
 		}
 	}
 
+	if r.Shortage == nil {
+		return ""
+	}
 	if line := r.Shortage(nodes); line != "" {
 		return "The cause may be the machine: " + line
 	}

@@ -178,7 +178,7 @@ func gapVerdict(g Gap, doubt string) checker.Verdict {
 		reason += fmt.Sprintf(" The last one succeeded at %.1f s.", g.LastSuccess.Seconds())
 	}
 
-	v := blame(g.Kind, summary, reason, cmp.Or(doubtAbout(g), doubt))
+	v := accuse(g.Kind, summary, reason, cmp.Or(doubtAbout(g), doubt))
 	v.Property, v.Subject = GapsProperty, g.Function
 	return v
 }

@@ -20,6 +20,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/blame"
 )
 
 // The kinds of this package's verdicts. They are stored in result.json.
@@ -104,9 +105,8 @@ type WriteProbe struct {
 	Until   time.Duration `json:"until"`
 }
 
-// FailuresMin is how often a start or a write must fail before the store is blamed. Time alone is not enough, because
-// the whole machine may have been suspended.
-const FailuresMin = 3
+// FailuresMin is how often a start or a request must fail before that counts.
+const FailuresMin = blame.FailuresMin
 
 // exitRunes limits the quotation of an exit.
 const exitRunes = 400
@@ -136,7 +136,7 @@ func (r Record) NodesVerdict(doubt string) checker.Verdict {
 		doubt = "There was no fault, so the command that starts the node may be wrong"
 	}
 	if reason := r.describeFailedStarts(); reason != "" {
-		return blame(NoRestart, "a node cannot start again", reason, doubt)
+		return accuse(NoRestart, "a node cannot start again", reason, doubt)
 	}
 	v := checker.Verdict{Kind: Exited, Summary: checker.NothingProved}
 	switch {
@@ -210,19 +210,15 @@ func (p WriteProbe) Verdict(doubt string) checker.Verdict {
 			Kind: ReadOnly, Summary: checker.NothingProved,
 			Reason: "no write succeeded in the whole run; the clients may be sending wrong requests. " + p.Cause,
 		}
-	case p.Unclear:
-		doubt = "The description or the client may be at fault"
-	case p.Failures < FailuresMin:
-		doubt = "These are too few to blame the store"
 	}
 	reason := fmt.Sprintf("The last write succeeded at %.1f s. The store answered the final reads, but none of the %s "+
 		"that followed succeeded, until %.1f s. %s", p.LastWrite.Seconds(), textfmt.Count(p.Failures, "write"),
 		p.Until.Seconds(), textfmt.Sentence(p.Cause))
-	return blame(ReadOnly, "the store never accepted another write", reason, doubt)
+	return accuse(ReadOnly, "the store never accepted another write", reason, doubt)
 }
 
-// blame returns an Invalid verdict, or an Unknown one if there is doubt.
-func blame(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
+// accuse returns an Invalid verdict, or an Unknown one if there is doubt.
+func accuse(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
 	if doubt != "" {
 		return checker.Verdict{Kind: kind, Summary: checker.NothingProved, Reason: reason + " " + doubt + "."}
 	}

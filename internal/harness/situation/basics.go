@@ -86,7 +86,10 @@ func (t *Tracker) noteAbsence(inForce nemesis.Schedule, now time.Duration) {
 	for _, s := range inForce {
 		d := s.Fault.Damage()
 		areWhole = areWhole && d.Whole
-		if slices.Contains(away, s.Led) || len(away) == 0 && touches(d, s.Led) {
+
+		// A lesser fault, such as a delay, holds a leader only until another fault has taken the lead from it.
+		stillLeads := s.Led == t.leader.Node && !slices.Contains(t.basics.absence.away, s.Led)
+		if slices.Contains(away, s.Led) || len(away) == 0 && stillLeads && touches(d, s.Led) {
 			leader = s.Led
 		}
 	}

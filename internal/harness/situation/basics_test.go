@@ -42,6 +42,26 @@ func TestAFailoverHappensWhileTheLeaderIsAway(t *testing.T) {
 	assert.Equal(t, time.Second, basicsOf(true, isolate("n1"), heal, elected, write).LongestWait)
 }
 
+func TestADelayHoldsALeaderOnlyUntilItIsKilled(t *testing.T) {
+	delay := nemesis.Delay{Route: nemesis.Route{Targets: nodes("n1")}, Delay: nemesis.Duration(time.Second)}
+	delayAndKill := func(t *Tracker, now time.Duration) {
+		var inForce nemesis.Schedule
+		for _, f := range []nemesis.Fault{delay, nemesis.Kill{Targets: nodes("n1")}} {
+			bound, _ := f.Bind(nemesis.View{Nodes: fiveNodes})
+			inForce = append(inForce, nemesis.Step{At: now, Led: "n1", Fault: bound})
+		}
+		t.SetFaults(inForce, now)
+	}
+	elected, write := leads("n3", 2), succeeds(history.Write, "n3")
+
+	assert.True(t, basicsOf(true, only(delay), elected, write).Failover)
+	assert.True(t, basicsOf(true, delayAndKill, elected, write).Failover)
+
+	// The store serves only when the killed leader is back.
+	assert.False(t, basicsOf(true, delayAndKill, elected, only(delay), write).Failover)
+	assert.False(t, basicsOf(true, delayAndKill, only(delay), elected, write).Failover)
+}
+
 func TestWithoutAReportedLeaderAFailoverShowsInTheService(t *testing.T) {
 	fail, write := failsToWrite("n3"), succeeds(history.Write, "n3")
 	assert.True(t, basicsOf(false, isolate("n1"), fail, write).Failover)

@@ -163,7 +163,7 @@ func (r Run) majorityRemedy() report.Remedy {
 	case r.Faults.CrashStop:
 		return advise("Schedule a kill of %s.", textfmt.Count((len(r.Nodes)-1)/2, "node"))
 	case !r.CanTestMajority && !r.lacksClients():
-		return advise("The default scenes test this only for a store that keeps its data, and under a workload without locks.")
+		return advise("The default scenes test this only for a store that keeps its data. With locks, it must also promise `available`.")
 	}
 	return r.sceneRemedy(nemesis.AvailabilityScene)
 }

@@ -129,14 +129,9 @@ func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options)
 		return nil, nil
 	}
 
-	// The scene needs a follower that restarts with its data.
-	if d := s.system.Description; d != nil && d.Promise.Crash.String() == harness.KeepsNothing {
-		return nil, nil
-	}
-
 	r, err := s.runOpening(ctx, setup, nemesis.AvailabilityScene)
 	switch {
-	case errors.As(err, new(usage.Error)): // the scene is skipped, or needs more nodes
+	case errors.As(err, new(usage.Error)): // the scene is skipped, or does not suit the store
 		return nil, nil
 	case err != nil:
 		return nil, err

@@ -1,0 +1,133 @@
+package blame
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+	"senkei/nemesis"
+)
+
+const s = time.Second
+
+func TestAStoreWithoutThePromiseOwesWritesOnlyBetweenFaults(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	seconds := func(n int) time.Duration { return time.Duration(rng.IntN(n)) * s }
+
+	for range 500 {
+		var faults nemesis.Schedule
+		for at := seconds(8); at < 30*s; at += seconds(8) {
+			faults = append(faults, nemesis.Step{At: at, For: s + seconds(6)})
+		}
+		healthy := history.Period{From: seconds(10), To: 10*s + seconds(20)}
+
+		owed := Owed(healthy, false, faults)
+		for at := s / 2; at < 40*s; at += s {
+			isCalm := !slices.ContainsFunc(faults, func(f nemesis.Step) bool { return f.At < at && at < f.At+f.For })
+			isOwed := slices.ContainsFunc(owed, func(p history.Period) bool { return p.From < at && at < p.To })
+			require.Equal(t, isCalm && healthy.From < at && at < healthy.To, isOwed, "at %v, with %v in %v", at, faults, healthy)
+		}
+
+		require.Equal(t, []history.Period{healthy}, Owed(healthy, true, faults))
+	}
+}
+
+// outage is a failure between 20 s and 30 s.
+func outage(demand Demand) Failure { return Failure{Demand: demand, From: 20 * s, To: 30 * s} }
+
+// runOf returns a run in which n1 is dead and n2 leads, and the clients have sent the operations on one key.
+func runOf(ops ...history.Op) Run {
+	kill := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}
+	return Run{
+		Keys:    maps.All(map[string][]history.Op{"k": ops}),
+		Applied: nemesis.Schedule{{At: 20 * s, For: 30 * s, Fault: kill}},
+		Leader:  func(time.Duration, time.Duration) history.NodeID { return "n2" },
+	}
+}
+
+func request(f history.Func, n history.NodeID, start, end time.Duration, outcome history.Outcome) history.Op {
+	return history.Op{In: history.Input{F: f}, Node: n, Start: start, End: end, Outcome: outcome}
+}
+
+func refused(f history.Func, n history.NodeID, at time.Duration) history.Op {
+	return request(f, n, at, at+time.Millisecond, history.Failed)
+}
+
+func TestAnExitExcusesOnlyTheOutageThatItMayHaveCaused(t *testing.T) {
+	for name, c := range map[string]struct {
+		from, to                time.Duration
+		keptMajority, isExcused bool
+	}{
+		"it took the majority":          {5 * s, 40 * s, false, true},
+		"it may have cost an election":  {24 * s, 40 * s, true, true},
+		"it came just before":           {19 * s, 40 * s, true, true},
+		"the others have long sufficed": {5 * s, 40 * s, true, false},
+		"the node was back":             {5 * s, 15 * s, false, false},
+		"it came afterwards":            {31 * s, 40 * s, false, false},
+	} {
+		r := runOf(refused(history.Write, "n2", 28*s))
+		r.Exits = []Exit{{"n3", c.from, c.to}}
+		r.KeptMajority = func(time.Duration, time.Duration) bool { return c.keptMajority }
+
+		for _, demand := range []Demand{Expectation, Election, Majority} {
+			assert.Equal(t, c.isExcused, r.Excuse(outage(demand)) != "", name)
+		}
+	}
+}
+
+func TestOnlyLateWritesThatHadToSucceedAccuseAMajority(t *testing.T) {
+	deadNode := slices.Repeat([]history.Op{refused(history.Write, "n1", 27*s)}, 100)
+	lost := request(history.Write, "n2", 20*s, 32*s, history.Unknown)
+
+	for name, c := range map[string]struct {
+		ops       []history.Op
+		until     time.Duration
+		isExcused bool
+	}{
+		"a late write fails":          {ops: []history.Op{refused(history.Write, "n2", 27*s)}},
+		"an early write fails":        {ops: []history.Op{refused(history.Write, "n2", 21*s)}, isExcused: true},
+		"the leader's clients wait":   {ops: slices.Concat(deadNode, []history.Op{lost}), isExcused: true},
+		"their next write fails too":  {ops: []history.Op{lost, refused(history.Write, "n2", 32*s)}, until: 40 * s},
+		"their next write is held":    {ops: []history.Op{lost, request(history.Write, "n2", 32*s, 41*s, history.OK)}, until: 40 * s},
+		"a write ends just too late":  {ops: []history.Op{request(history.Write, "n2", 29*s, 31*s, history.OK)}, isExcused: true},
+		"clients go to the dead node": {ops: slices.Concat(deadNode, []history.Op{request(history.Read, "n2", s, 2*s, history.OK)})},
+
+		"a free lock is refused": {ops: []history.Op{refused(history.Acquire, "n2", 27*s)}},
+		"a held lock is refused": {
+			ops: []history.Op{request(history.Acquire, "n1", 19*s, 21*s, history.Unknown), refused(history.Acquire, "n2", 27*s)}, isExcused: true,
+		},
+		"a release is refused": {ops: []history.Op{refused(history.Release, "n2", 27*s)}, isExcused: true},
+	} {
+		f := outage(Majority)
+		f.Until = c.until
+		excuse := runOf(c.ops...).Excuse(f)
+		assert.Equal(t, c.isExcused, excuse != "", "%s: %s", name, excuse)
+	}
+}
+
+func TestAnExpectationIsMissedOnlyIfAClientAskedInVain(t *testing.T) {
+	quickRead := request(history.Read, "n2", 25*s, 25*s+time.Millisecond, history.OK)
+	assert.NotEmpty(t, runOf(quickRead).Excuse(outage(Expectation)))
+
+	for _, inVain := range []history.Op{
+		refused(history.Write, "n2", 21*s),
+		request(history.Write, "n2", 20*s, 31*s, history.OK),
+		request(history.Read, "n2", 19*s, 31*s, history.Unknown),
+	} {
+		assert.Empty(t, runOf(quickRead, inVain).Excuse(outage(Expectation)), inVain)
+	}
+}
+
+func TestAShortageExcusesThePromiseButNoWrittenExpectation(t *testing.T) {
+	r := runOf(refused(history.Write, "n2", 27*s))
+	r.Shortage = func([]history.NodeID) string { return "too many open files" }
+
+	assert.Contains(t, r.Excuse(outage(Majority)), "too many open files")
+	assert.Empty(t, r.Excuse(outage(Expectation)), "the step's own fault may have filled the disk")
+}
