@@ -49,6 +49,10 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		ended.UsesRegisters = p.Workload.Object == history.OnRegister
 	}
 
+	if r.deletes != nil && (len(r.deletes.tombstones) > 0 || !r.succeeded[history.Delete]) {
+		ended.DeleteObstacle = r.deletes.obstacle
+	}
+
 	for _, play := range t.Plays {
 		if !slices.Contains(ended.Scenes, play.Scene) {
 			ended.Scenes = append(ended.Scenes, play.Scene)

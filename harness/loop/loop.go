@@ -258,7 +258,7 @@ func (l *Loop) complete(c cluster.Completion) error {
 	if err != nil {
 		return err
 	}
-	l.counts.Add(outcome)
+	l.counts.Add(op.Outcome)
 	if l.completed != nil {
 		l.completed(op)
 	}

@@ -54,6 +54,8 @@ type Baseline struct {
 	hasFaults bool
 	// readsEmptyKeys is set once a key without a value has been read. Some stores take that for an error.
 	readsEmptyKeys bool
+	// leavesTombstones is set once a deleted key could not be read.
+	leavesTombstones bool
 	// hasDeleteRevisions is set once a delete has returned a revision. One that returns none has then found no key.
 	hasDeleteRevisions bool
 	// hasPastRows is set once the sample of a past range has returned rows. An empty range would hide their loss.
@@ -158,6 +160,14 @@ func (b *Baseline) Add(op history.Op) {
 			b.addPart(part, plain, op)
 		}
 	}
+}
+
+// AddTombstone takes the place of [Baseline.Add] for a key that could not be read once it was deleted. Nothing is demanded of
+// that key any more, and the probe deletes no other.
+func (b *Baseline) AddTombstone(key string) {
+	b.leavesTombstones = true
+	delete(b.keys, key)
+	b.order = slices.DeleteFunc(b.order, func(other string) bool { return other == key })
 }
 
 // addSuccess records which forms the successful operation op has shown to work.

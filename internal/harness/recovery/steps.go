@@ -46,7 +46,8 @@ func (b *Baseline) stepsOf(functions ...history.Func) (steps []step) {
 // stepsOfForms returns a step for each of the forms that has worked.
 func (b *Baseline) stepsOfForms(forms ...form) (steps []step) {
 	for _, f := range forms {
-		if b.samples[f] != nil {
+		leavesTombstone := b.leavesTombstones && f.function == history.Delete
+		if b.samples[f] != nil && !leavesTombstone {
 			steps = append(steps, step{form: f})
 		}
 	}

@@ -192,6 +192,15 @@ func (r Run) refusalRemedy() report.Remedy {
 	return advise("No compare-and-set found another value. Use more --clients, or fewer --keys.")
 }
 
+func (r Run) deleteRemedy() report.Remedy {
+	if r.DeleteObstacle != "" {
+		return advise("%s Deletes are tested if the store allows them, and a deleted key reads as `absent`. "+
+			"`--workload register` sends none.", textfmt.Sentence(r.DeleteObstacle))
+	}
+	return advise("If the store has deletes, describe `delete`. The default workload then sends some if the " +
+		"store promises linearizability, and `--workload delete` sends many.")
+}
+
 func (r Run) powerRemedy() report.Remedy {
 	if r.Runtime.External || slices.Contains(r.Faults.Skip, "power") {
 		return r.sceneRemedy("power-cut-all-twice")

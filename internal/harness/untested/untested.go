@@ -46,6 +46,8 @@ type Run struct {
 	Succeeded  map[history.Func]bool
 	Snapshots  int // installed ones
 	Situations []report.Situation
+	// DeleteObstacle quotes the answer that kept the default workload from testing deletes, if there was one.
+	DeleteObstacle string
 }
 
 // Failover is the name of the omission of a failover.
@@ -106,9 +108,8 @@ func (r Run) List() (all []report.Omission) {
 	if isReplicated && !r.ComparesReplicas {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
-	if r.UsesRegisters && !r.Succeeded[history.Delete] {
-		add("deletes", "deletes", advise("If the store has deletes, describe `delete`. The default workload then sends some if the "+
-			"store promises linearizability, and `--workload delete` sends many."))
+	if r.UsesRegisters && (!r.Succeeded[history.Delete] || r.DeleteObstacle != "") {
+		add("deletes", "deletes", r.deleteRemedy())
 	}
 
 	// Further faults.
