@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"senkei/checker"
@@ -67,6 +68,7 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 		v.Reason = "These assertions of the workload program never came true: " +
 			textfmt.JoinClauses(outcome.NeverHeld, neverHeldMax) + "."
 	}
+	v.Reason = strings.TrimSpace(v.Reason + " " + outcome.Warning)
 	return v
 }
 

@@ -38,6 +38,8 @@ type ProgramChecks struct {
 	Failure *FailedCheck `json:"failure,omitempty"`
 	// Doubt says why a failure may have been missed.
 	Doubt string `json:"doubt,omitempty"`
+	// Warning describes the exceptions that the workload program printed, but handled.
+	Warning string `json:"warning,omitempty"`
 }
 
 // FailedCheck is a failed assertion of a program, or a line of its output that [LogChecks] forbid.

@@ -23,12 +23,15 @@ type Logs struct {
 
 // failPattern returns the first pattern by which a line of output fails the run, or "" if the line is harmless.
 func (l Logs) failPattern(line string) string {
-	matches := func(p Pattern) bool { return p.MatchString(line) }
-	i := slices.IndexFunc(l.Fail, matches)
-	if i < 0 || slices.ContainsFunc(l.Allow, matches) {
+	i := slices.IndexFunc(l.Fail, func(p Pattern) bool { return p.MatchString(line) })
+	if i < 0 || l.allows(line) {
 		return ""
 	}
 	return l.Fail[i].String()
+}
+
+func (l Logs) allows(line string) bool {
+	return slices.ContainsFunc(l.Allow, func(p Pattern) bool { return p.MatchString(line) })
 }
 
 // assertionsVariable is the environment variable that tells the Antithesis SDK which file to write to, when the SDK

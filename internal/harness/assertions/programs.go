@@ -35,6 +35,7 @@ const (
 // Tally adds up the checks of a run's programs. It and its reporters may be used from any goroutine.
 type Tally struct {
 	FailPattern func(line string) string // returns the pattern that forbids a line, or ""
+	IsAllowed   func(line string) bool   // reports whether logs.allow lists a line
 	Mask        func(text string) string // hides secrets
 
 	mu      sync.Mutex
@@ -42,6 +43,9 @@ type Tally struct {
 	held    map[string]bool // whether each assertion of the workload program ever held, by message
 	failure *cluster.FailedCheck
 	doubt   string
+
+	handled        int    // how many stack traces the workload program printed for exceptions that it handled
+	firstException string // of those
 }
 
 // Checks reads the programs' files, and returns all that has been reported so far.
@@ -53,6 +57,11 @@ func (t *Tally) Checks() cluster.ProgramChecks {
 	}
 
 	checks := cluster.ProgramChecks{Failure: t.failure, Doubt: t.doubt}
+	if t.handled > 0 {
+		checks.Warning = fmt.Sprintf("The workload program printed %s to workload.log, and went on. If that is harmless, "+
+			"list it under logs.allow. The first: %s.", textfmt.Count(t.handled, "stack trace"), t.firstException)
+	}
+
 	for _, message := range slices.Sorted(maps.Keys(t.held)) {
 		if t.held[message] {
 			checks.Held = append(checks.Held, message)
@@ -79,6 +88,7 @@ type Reporter struct {
 	log      io.Writer
 
 	streams    []*lineWriter
+	scanners   []*traceScanner // one for each stream
 	file       lineWriter
 	path       string
 	offset     int64     // in the file, up to which it has been read
@@ -100,8 +110,10 @@ func (t *Tally) NewReporter(isClient bool, log io.Writer) *Reporter {
 func (r *Reporter) NewStream() io.Writer {
 	r.tally.mu.Lock()
 	defer r.tally.mu.Unlock()
-	w := &lineWriter{take: r.takeOutput}
-	r.streams = append(r.streams, w)
+
+	scanner := &traceScanner{isAllowed: r.tally.IsAllowed, onDeath: r.noteDeath, onHandled: r.noteHandled}
+	w := &lineWriter{take: func(line []byte) { r.takeOutput(line, scanner) }}
+	r.streams, r.scanners = append(r.streams, w), append(r.scanners, scanner)
 	return lockedWriter{&r.tally.mu, w}
 }
 
@@ -123,6 +135,9 @@ func (r *Reporter) Close() {
 	r.file.flush()
 	for _, w := range r.streams {
 		w.flush()
+	}
+	for _, s := range r.scanners {
+		s.flush()
 	}
 
 	_ = os.Remove(r.path) // most programs never create it
@@ -172,19 +187,17 @@ func (r *Reporter) copyNewBytes() error {
 // interpreterError matches an uncaught exception, as in "TypeError: x" or "x (TypeError)", and a shell's complaint.
 var interpreterError = regexp.MustCompile(`^[\w.]*(Error|Exception): |\([\w:]+Error\)$|^\S+: (line )?\d+: `)
 
-// takeOutput takes in a line that the process has printed.
-func (r *Reporter) takeOutput(line []byte) {
+// takeOutput takes in a line that the process has printed. scanner belongs to the line's stream.
+func (r *Reporter) takeOutput(line []byte, scanner *traceScanner) {
 	if r.takeAssertion(line) {
 		return
 	}
 	_, _ = r.log.Write(line) // a lost line must not fail the run
 
 	text := strings.TrimRight(string(line), "\r\n")
-	if logline.BeginsException(text) {
-		r.isCrashing = true
-		if !r.isClient {
-			r.noteDoubt("printed a stack trace, so some of its checks may not have run; see workload.log")
-		}
+	r.isCrashing = r.isCrashing || logline.BeginsException(text)
+	if !r.isClient {
+		scanner.scan(text)
 	}
 
 	pattern := r.tally.FailPattern(text)
@@ -268,6 +281,24 @@ func detailsOf(line []byte) string {
 func (r *Reporter) fail(check cluster.FailedCheck) {
 	check.ByClient = r.isClient
 	r.tally.failure = cmp.Or(r.tally.failure, &check)
+}
+
+// noteDeath records that a part of the workload program has died, as the given line shows.
+func (r *Reporter) noteDeath(line string) {
+	r.noteDoubt(fmt.Sprintf("had a thread, task or child that crashed, so some of its checks may not have run; see %s "+
+		"in workload.log", r.tally.quote(line)))
+}
+
+func (r *Reporter) noteHandled(exception string) {
+	t := r.tally
+	t.handled++
+	if t.handled == 1 {
+		t.firstException = t.quote(exception)
+	}
+}
+
+func (t *Tally) quote(line string) string {
+	return textfmt.Quote(textfmt.Truncate(t.Mask(line), messageRunes))
 }
 
 func (r *Reporter) noteDoubt(predicate string) {

@@ -18,6 +18,7 @@ import (
 func newTestTally() *Tally {
 	return &Tally{
 		FailPattern: regexp.MustCompile(`Error$`).FindString,
+		IsAllowed:   regexp.MustCompile(`harmless`).MatchString,
 		Mask:        strings.NewReplacer("hunter2", "***").Replace,
 	}
 }
