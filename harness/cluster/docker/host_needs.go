@@ -50,7 +50,7 @@ func (v *hostView) addProcess(ctx context.Context, p cluster.Process, files map[
 	}
 
 	for _, path := range namedPaths(p) {
-		if isScratchFolder(path, p.Folder) {
+		if isScratchFolder(path, p.Folder) { // see temp_folders.go
 			continue
 		}
 
@@ -99,18 +99,6 @@ func namedPaths(p cluster.Process) []string {
 		}
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return !filepath.IsAbs(path) })
-}
-
-// isScratchFolder reports whether path is a temporary folder, such as /tmp/store-n1. A node expects to write there, so it
-// must not see the one that a local run has left. But a whole project may lie in /tmp, around the description's folder.
-func isScratchFolder(path, descriptionFolder string) bool {
-	for _, temp := range tempFolders {
-		if rest, ok := strings.CutPrefix(filepath.Clean(path), temp+"/"); ok {
-			top, _, _ := strings.Cut(rest, "/")
-			return !isRegular(path) && !checkout.IsWithin(descriptionFolder, filepath.Join(temp, top))
-		}
-	}
-	return false
 }
 
 func shellWords(text string) []string {

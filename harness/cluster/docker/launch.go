@@ -106,6 +106,11 @@ func (c *Cluster) startNode(ctx context.Context, n *node, l cluster.Launch, imag
 			return fmt.Errorf("create its container: %w", err)
 		}
 	}
+	for i, p := range l.Processes {
+		if err := c.copyScratchFolders(ctx, p, n.programs[i].container); err != nil {
+			return err
+		}
+	}
 	if err := c.writeFiles(ctx, n, l.Files); err != nil {
 		return fmt.Errorf("write its files: %w", err)
 	}

@@ -46,6 +46,7 @@ type sandbox struct {
 	links       map[string]string   // see recipe
 	env         map[string][]string // by sourceOf
 	mounts      []mount.Mount       // nil if the binaries are packed
+	view        *hostView           // likewise
 	tempFolders []string            // nil for the reference store
 }
 
@@ -257,7 +258,7 @@ func (s *sandbox) mount(ctx context.Context, binaries []binary, daemon localDaem
 		}
 	}
 
-	s.mounts, s.links = mounts, view.links
+	s.view, s.mounts, s.links = view, mounts, view.links
 	return err
 }
 
