@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
+	"strings"
 	"time"
+
+	"github.com/docker/docker/client"
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
@@ -143,6 +147,32 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 func hasBridge(networkID string) bool {
 	_, err := net.InterfaceByName(fmt.Sprintf("br-%.12s", networkID))
 	return err == nil
+}
+
+// hasPodmanBridge is like [hasBridge], for the Podman network with the given gateway. A container must be running in it,
+// because Podman creates the bridge only then.
+//
+// Podman merely numbers its bridges, so the daemon must be known to run in this machine's own namespaces.
+func hasPodmanBridge(ctx context.Context, cli *client.Client, gateway netip.Addr) bool {
+	if !strings.Contains(interfaceOf(gateway), "podman") {
+		return false
+	}
+	daemon := probeLocal(ctx, cli)
+	return daemon != nil && !daemon.isRootless
+}
+
+// interfaceOf returns the name of this machine's interface with the given address, or "".
+func interfaceOf(ip netip.Addr) string {
+	interfaces, _ := net.Interfaces() // without them, clients use the relay
+	for _, candidate := range interfaces {
+		addresses, _ := candidate.Addrs()
+		for _, address := range addresses {
+			if prefix, err := netip.ParsePrefix(address.String()); err == nil && prefix.Addr() == ip {
+				return candidate.Name
+			}
+		}
+	}
+	return ""
 }
 
 // stopBehindGates refuses new connections to the node, and then calls stop. Unless that fails, they stay refused

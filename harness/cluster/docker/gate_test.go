@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -172,4 +173,8 @@ func TestAGateDoesNotProbeAnUnusedPort(t *testing.T) {
 
 func TestOnlyABridgeOfThisMachineIsDialled(t *testing.T) {
 	require.False(t, hasBridge("no such network"))
+
+	loopback := netip.MustParseAddr("127.0.0.1")
+	require.NotEmpty(t, interfaceOf(loopback))
+	require.False(t, hasPodmanBridge(t.Context(), nil, loopback), "another interface has that address")
 }

@@ -71,6 +71,7 @@ func (c *Cluster) startNets(ctx context.Context, image string, progress func(str
 		return err
 	}
 
+	c.hasBridge = c.hasBridge || hasPodmanBridge(ctx, c.cli, c.nodes[c.order[0]].clients)
 	if !c.hasBridge {
 		progress("the nodes' network is out of reach from here: clients go through the Docker API")
 		for _, n := range c.nodes {

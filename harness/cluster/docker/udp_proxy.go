@@ -57,8 +57,8 @@ const (
 	udpAnswerTime = 10 * time.Second
 )
 
-var errNoUDPRoute = errors.New("a client sent UDP, which reaches containers only on a local Linux daemon that runs as " +
-	"root. It does not with Docker Desktop, a rootless or remote daemon, or Senkei itself in a container. " +
+var errNoUDPRoute = errors.New("a client sent UDP, which reaches containers only if Docker or Podman runs as root " +
+	"on this Linux machine. It does not with Docker Desktop, a rootless or remote daemon, or Senkei itself in a container. " +
 	"Use such a local daemon, or a binary with --runtime local")
 
 // listen opens a socket for each of the node's ports, or none. addresses is in the order of n.described.
