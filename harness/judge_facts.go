@@ -62,7 +62,8 @@ func (r *run) saveData() {
 	source, err := cluster.As[nodedata.Source](r.cluster)
 	isAbandoned := r.outcome.Interrupted && !r.violatedWithSpace // it may never be judged
 	if err == nil && r.outcome.FullDisk == "" && !isAbandoned {
-		nodedata.Save(string(r.dir), source, t.Nodes, redact.FromEnvironment(t.Secrets))
+		withheld := nodedata.NewWithheld(redact.FromEnvironment(t.Secrets), t.System, r.outcome.GivenFiles)
+		nodedata.Save(string(r.dir), source, t.Nodes, withheld)
 	}
 }
 

@@ -16,17 +16,16 @@ import (
 	"strings"
 	"syscall"
 
-	"senkei/internal/base/redact"
 	"senkei/internal/check/diskloss"
 )
 
 // Copy receives the data of one node. It holds only directories and regular files.
 type Copy struct {
-	dir     string
-	secrets *redact.Redactor
-	room    int64
-	length  int64 // of the copied files, with their holes
-	buffer  []byte
+	dir      string
+	withheld Withheld
+	room     int64
+	length   int64 // of the copied files, with their holes
+	buffer   []byte
 
 	files, omitted int
 	omissions      []string // the first maxListed, each with its reason
@@ -106,8 +105,10 @@ func (c *Copy) add(ctx context.Context, name string, info fs.FileInfo, target st
 	switch {
 	case !filepath.IsLocal(name):
 		err = errors.New("it lies outside the data directory")
-	case c.secrets.Text(name) != name:
+	case c.withheld.Secrets.Text(name) != name:
 		err = errSecret
+	case slices.Contains(c.withheld.Private, name):
+		err = errors.New("it comes from the description, which other users may not read")
 	case target != "":
 		err = fmt.Errorf("it is a link to %s", target)
 	case info.IsDir():
@@ -174,7 +175,7 @@ func (c *Copy) copySparse(ctx context.Context, to *os.File, from io.Reader, size
 		case err != nil || bytes.Equal(chunk, zeros[:len(chunk)]):
 		case written+int64(len(chunk)) > c.room:
 			err = errTooLarge
-		case c.secrets.OccursIn(window) || bytes.Contains(window, []byte("PRIVATE KEY-----")):
+		case c.withheld.Secrets.OccursIn(window) || bytes.Contains(window, []byte("PRIVATE KEY-----")):
 			err = errSecret
 		default:
 			_, err = to.WriteAt(chunk, at)

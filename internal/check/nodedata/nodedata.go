@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diskloss"
@@ -61,14 +62,29 @@ func (d Dirs) CopyData(ctx context.Context, n history.NodeID, to *Copy) error {
 	return to.AddDir(ctx, d[n])
 }
 
-// Save makes the pending copy in the directory of a run. It leaves out the files that hold secrets.
-func Save(run string, source Source, nodes []history.NodeID, secrets *redact.Redactor) {
+// Withheld says which files a copy leaves out.
+type Withheld struct {
+	Secrets *redact.Redactor // those that hold one of these
+	Private []string         // by their paths in a data directory
+}
+
+// NewWithheld returns what to leave out of a run. given lists the files that the description at the given path has put
+// into the data directories. They are a part of its text, so they are as private as it is.
+func NewWithheld(secrets *redact.Redactor, description string, given []string) Withheld {
+	if !checkout.IsPrivate(description, ".") {
+		given = nil
+	}
+	return Withheld{Secrets: secrets, Private: given}
+}
+
+// Save makes the pending copy in the directory of a run.
+func Save(run string, source Source, nodes []history.NodeID, withheld Withheld) {
 	dir := filepath.Join(run, pendingDir)
 	var files, omitted int
 	var bytes int64
 	var list strings.Builder
 	for _, n := range nodes {
-		c := &Copy{dir: filepath.Join(dir, string(n)), secrets: secrets, room: MaxBytes}
+		c := &Copy{dir: filepath.Join(dir, string(n)), withheld: withheld, room: MaxBytes}
 		ctx, cancel := context.WithTimeout(context.Background(), copyTimeout)
 		if err := source.CopyData(ctx, n, c); err != nil {
 			c.omissions = append(c.omissions, "…: "+err.Error())
@@ -83,7 +99,7 @@ func Save(run string, source Source, nodes []history.NodeID, secrets *redact.Red
 		omitted += c.omitted
 		bytes += MaxBytes - c.room
 		for _, omission := range c.omissions {
-			fmt.Fprintln(&list, textfmt.Escape(secrets.Text(string(n)+"/"+omission)))
+			fmt.Fprintln(&list, textfmt.Escape(withheld.Secrets.Text(string(n)+"/"+omission)))
 		}
 	}
 	if files+omitted == 0 {
@@ -141,7 +157,7 @@ func Park(run string, dirs Dirs) {
 }
 
 // Unpark takes the parked data out of a temporary run, and saves it in another run's directory.
-func Unpark(temporary, run string, nodes []history.NodeID, secrets *redact.Redactor) {
+func Unpark(temporary, run string, nodes []history.NodeID, withheld Withheld) {
 	parked := filepath.Clean(temporary) + parkedDir // beside the run, in case that some of it cannot be removed
 	if os.Rename(filepath.Join(temporary, parkedDir), parked) != nil {
 		return
@@ -151,5 +167,5 @@ func Unpark(temporary, run string, nodes []history.NodeID, secrets *redact.Redac
 	for _, n := range nodes {
 		dirs[n] = filepath.Join(parked, string(n))
 	}
-	Save(run, dirs, nodes, secrets)
+	Save(run, dirs, nodes, withheld)
 }

@@ -38,7 +38,7 @@ func TestKeptDataHasNoSecretsOrSpecialFiles(t *testing.T) {
 	require.NoError(t, syscall.Mkfifo(data+"/pipe", 0o600))
 
 	Park(temporary, Dirs{"n1": data})
-	Unpark(temporary, run, []history.NodeID{"n1"}, redact.New(map[string]string{"PASSWORD": secret}))
+	Unpark(temporary, run, []history.NodeID{"n1"}, Withheld{Secrets: redact.New(map[string]string{"PASSWORD": secret})})
 	require.Contains(t, Keep(run), "2 files, 9 bytes, of at most 64 MiB a node. It leaves out 6 entries")
 	Discard(run)
 	kept, err := filepath.Glob(run + "/data/n1/*")
@@ -50,6 +50,25 @@ func TestKeptDataHasNoSecretsOrSpecialFiles(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(run, Readme))
 	require.NoError(t, err)
 	require.Contains(t, string(text), "n1/link: it is a link to wal")
+}
+
+func TestGivenFilesAreAsPrivateAsTheirDescription(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.MkdirAll("n1/etc", 0o755))
+	for _, name := range []string{"kv.yaml", "n1/etc/conf", "n1/wal"} {
+		writeAt(t, name, 0, "text")
+	}
+
+	keep := func(mode os.FileMode) string {
+		require.NoError(t, os.Chmod("kv.yaml", mode))
+		run := t.TempDir()
+		Save(run, Dirs{"n1": "n1"}, []history.NodeID{"n1"}, NewWithheld(nil, "kv.yaml", []string{"etc/conf"}))
+		Keep(run)
+		require.FileExists(t, run+"/data/n1/wal")
+		return run
+	}
+	require.FileExists(t, keep(0o644)+"/data/n1/etc/conf")
+	require.NoFileExists(t, keep(0o600)+"/data/n1/etc/conf")
 }
 
 func TestSmallFilesAreKeptFirst(t *testing.T) {

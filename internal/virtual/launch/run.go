@@ -300,8 +300,12 @@ func (b *Build) saveData(data nodedata.Dirs, dir harness.Dir) {
 		return
 	}
 	if t, err := dir.ReadTest(); err == nil && !t.Interrupted && !t.Ended.IsZero() {
-		nodedata.Save(string(dir), data, t.Nodes, redact.FromEnvironment(t.Secrets))
+		nodedata.Save(string(dir), data, t.Nodes, withheldData(t))
 	}
+}
+
+func withheldData(t harness.Test) nodedata.Withheld {
+	return nodedata.NewWithheld(redact.FromEnvironment(t.Secrets), t.System, t.GivenFiles)
 }
 
 // CopyRun copies a run from [Build.TempRun] to a directory in which it is to be judged and kept.
@@ -310,7 +314,7 @@ func CopyRun(temporary, dir harness.Dir) error {
 	if err != nil {
 		return err
 	}
-	nodedata.Unpark(string(temporary), string(dir), t.Nodes, redact.FromEnvironment(t.Secrets))
+	nodedata.Unpark(string(temporary), string(dir), t.Nodes, withheldData(t))
 	return os.CopyFS(string(dir), os.DirFS(string(temporary)))
 }
 
