@@ -22,7 +22,8 @@ var version = "devel"
 var builtWith string
 
 func init() {
-	cli.Version = version
+	cli.Version = versionText()
+	cli.CampaignVersion = version
 	binaries.HasAllBugs = builtWith == bugs.Every
 	if builtWith == "" { // otherwise the embedded files are the patched ones
 		binaries.EmbeddedSource = module.Source
@@ -35,6 +36,11 @@ func versionText() string {
 	if version != "devel" || !known {
 		return version
 	}
+	return versionOfBuild(info)
+}
+
+// versionOfBuild returns the commit or the module version that an executable was built from, or else "devel".
+func versionOfBuild(info *debug.BuildInfo) string {
 	var commit, changed string
 	for _, s := range info.Settings {
 		switch {
@@ -47,5 +53,8 @@ func versionText() string {
 	if commit != "" {
 		return commit + changed
 	}
-	return cmp.Or(strings.Trim(info.Main.Version, "()"), version)
+
+	// An install from a git URL requires v0.0.0, whatever it fetches. The replacement has the real version.
+	fetched := cmp.Or(info.Main.Replace, &info.Main)
+	return cmp.Or(strings.Trim(fetched.Version, "()"), "devel")
 }

@@ -89,7 +89,7 @@ func (f *campaignFlags) run(cmd *cobra.Command, c campaign.Campaign) error {
 	if !ok {
 		return usage.Errorf("--shard %q: write two numbers such as 3/8, the first 1 to the second", f.share)
 	}
-	session, err := campaignrunner.NewSession(c, cli.Version, campaignrunner.Dir(f.dir), share)
+	session, err := campaignrunner.NewSession(c, cli.CampaignVersion, campaignrunner.Dir(f.dir), share)
 	if err != nil {
 		return err
 	}

@@ -103,7 +103,7 @@ func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number
 	if err := dir.Create(c); err != nil {
 		return err
 	}
-	session := campaignrunner.Session{Campaign: c, Version: cli.Version, Dir: dir, Shards: all[number-1 : number]}
+	session := campaignrunner.Session{Campaign: c, Version: cli.CampaignVersion, Dir: dir, Shards: all[number-1 : number]}
 	done, err := f.runLocally(cmd, session, &campaignProgress{}) // a pod shows no progress
 	if err != nil {
 		return err

@@ -83,5 +83,9 @@ const ResultsUsage = "the `FOLDER` in which runs are kept"
 // GoSystems is [systems.Choices] without the stores that are not written in Go.
 const GoSystems = systems.Reference + ", etcd, nats, or a YAML file that describes a Go store"
 
-// Version is the commit that this binary was built from. Package main sets it.
+// Version is the commit or the module version that this binary was built from. Package main sets it.
 var Version string
+
+// CampaignVersion is the version on which all parts of a campaign must agree. Unlike Version, it is "devel" unless the
+// linker has set it, because the build of the pods' image may know no commit. Package main sets it.
+var CampaignVersion string
