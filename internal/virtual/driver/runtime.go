@@ -33,6 +33,8 @@ type runtime struct {
 	disks   bool   // whether the nodes get fault-injecting disks
 	endRun  func()
 
+	keepsLongDelays bool // see job.KeepsLongDelays
+
 	cluster *simulatedCluster // nil until Start has made the world
 	stacks  string            // see job.Outcome.Stacks
 
@@ -50,6 +52,7 @@ func (r *runtime) Start(
 	config := world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch}
 	config.SharedLocalhost = cluster.SharesLocalhost(sys)
 	config.UnseededTimers = !r.job.Test.SeededTimers
+	config.KeepsLongDelays = r.keepsLongDelays
 	if r.job.Probe != nil {
 		config.Probe = *r.job.Probe
 	}

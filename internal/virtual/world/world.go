@@ -43,6 +43,8 @@ type Config struct {
 	// UnseededTimers gives the functions of [time.AfterFunc] the same random numbers in every process. Runs of release 7 and
 	// earlier need that to repeat.
 	UnseededTimers bool
+	// KeepsLongDelays lets packets keep any delay when their link is restored, as in release 7 and earlier.
+	KeepsLongDelays bool
 	// Probe is an experiment on the run; see [World.Trace].
 	Probe trace.Probe
 }
