@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,4 +45,23 @@ func TestAReleasedDiagnosisKeepsItsLog(t *testing.T) {
 	again, err := json.Marshal(readJSON[diagnosis.Diagnosis](t, path))
 	require.NoError(t, err)
 	require.JSONEq(t, string(stored), string(again))
+}
+
+// The scenario fails only if the packets of its delay arrive seconds after the healing, as they did in release 7.
+func TestAScenarioWithALongDelayFailsUntilItsBugIsFixed(t *testing.T) {
+	needsSimulation(t)
+	scenario, err := os.ReadFile("../../internal/dev/released/1079166e/long-delay.scenario.yaml")
+	require.NoError(t, err)
+	unpackRelease(t, archiveOf("2f1d6f80")) // for its store
+	t.Chdir("relay")
+	require.NoError(t, os.WriteFile("old.yaml", scenario, 0o644))
+
+	require.Contains(t, requireExit(t, cli.ExitInvalid, "replay", "old.yaml"), "the failure is not fixed")
+	require.Contains(t, requireExit(t, 0, "replay", "old.yaml", "--set=defect=none"), "the fix is confirmed")
+
+	// Release 7 skipped a delay this long, so its rate says nothing about runs that have it.
+	text := regexp.MustCompile("checksum: .*\n").ReplaceAllString(string(scenario), "")
+	text += "- {at: 3s, for: 100ms, fault: delay, targets: [n2], delay: 30s}\n"
+	require.NoError(t, os.WriteFile("skipped.yaml", []byte(text), 0o644))
+	require.Contains(t, requireExit(t, cli.ExitUnknown, "replay", "skipped.yaml", "--set=defect=none"), "cannot run as it was recorded")
 }

@@ -56,6 +56,7 @@ func (s *Session) Trial(ctx context.Context, o TrialOptions) (*proof.Trial, erro
 
 	s.SetBudget(o.Budget)
 	t := &proof.Trial{Loop: s.Loop, Target: s.Recording.Target(), Bug: s.bug}
+	t.Caveats = s.versionCaveats(s.Recording.Test.Version)
 
 	switch r := s.Recording; {
 	case r.Kind == recording.Planned:
@@ -139,13 +140,22 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within ti
 	if err != nil {
 		return err
 	}
-	t.SaveBaseline = r.KeepScenario
 
 	// A simulated scenario that has never failed is worth nothing, and another may do better.
 	isUsable := kept != nil && (r.Kind == recording.Live || kept.Before.Found > 0)
 	if isUsable {
 		t.Spec = r.Adapt(kept.Spec, s.system)
 		t.Before = kept.Before
+	}
+
+	// Further tries are only added to a baseline, so it keeps the version that began it.
+	version := s.options.Version
+	if isUsable && kept.Before.Found > 0 {
+		version = kept.Version
+		s.allowForVersion(t, kept)
+	}
+	t.SaveBaseline = func(spec experiment.Spec, baseline harness.Replays) error {
+		return r.KeepScenario(spec, baseline, version)
 	}
 
 	if r.Kind == recording.Live {

@@ -119,10 +119,6 @@ func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.
 		result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
 			"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
 	}
-	if recordedBy := run.Test.Version; conclusion.Status == checker.Valid && recordedBy != "" && recordedBy != cli.Version {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("Senkei %s recorded this run, and its scenario may run differently now. "+
-			"These passes prove a fix only if the store without the fix still fails with this version.", recordedBy))
-	}
 
 	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
 		return err

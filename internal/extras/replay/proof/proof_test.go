@@ -358,3 +358,22 @@ func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) 
 		require.Equal(t, want, newTry(r, experiment.Target{Line: recorded}).CameBack, recorded)
 	}
 }
+
+func TestAPassUnderOtherFaultsConfirmsNothing(t *testing.T) {
+	differingOnceIn := func(seeds uint64) Trial {
+		return Trial{Before: harness.Replays{Tries: 10, Found: 10}, Difference: func(run *experiment.Run) (string, error) {
+			if run.Spec.Test.Seed%seeds == 0 {
+				return "step 1 was shorter", nil
+			}
+			return "", nil
+		}}
+	}
+
+	r := run(t, differingOnceIn(1), Limits{}, pass)
+	require.Equal(t, checker.Unknown, r.Verdict().Status)
+	require.Contains(t, r.Verdict().Reason, "cannot run as it was recorded")
+	require.Contains(t, r.Doubts()[0], "step 1 was shorter")
+
+	require.Equal(t, checker.Invalid, run(t, differingOnceIn(1), Limits{}, same).Verdict().Status)
+	require.Equal(t, checker.Valid, run(t, differingOnceIn(15), Limits{}, pass).Verdict().Status)
+}

@@ -33,6 +33,7 @@ type Result struct {
 	faults         nemesis.Schedule
 	fired          firings // in the tries that Now.Tries counts
 	untriedPlaces  string  // a sentence, if Places is incomplete
+	difference     string  // the latest [Trial.Difference]
 }
 
 // all returns the tries, the samples and the places, and last the try of the recorded seed unless that passed.
@@ -116,6 +117,9 @@ func (r *Result) doubt() string {
 		return "The replay was interrupted."
 	case undecided > 0:
 		return textfmt.Count(undecided, "run") + " stayed undecided."
+	case r.difference != "" && r.Starves():
+		return "The scenario cannot run as it was recorded. Find the failure again with this version of Senkei, " +
+			"and test the fix with that run."
 	case r.LacksAttack():
 		return cmp.Or(r.untriedPlaces, r.missingStep())
 	case r.Starves():

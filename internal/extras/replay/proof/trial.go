@@ -54,6 +54,12 @@ type Trial struct {
 	// Bug names the built-in bug of the recorded run, if this build has it too. No fix is then confirmed.
 	Bug string
 
+	// Difference, if set, says how the faults of a run differed from those under which the baseline was measured, or
+	// returns "". If a run with a difference passes, it counts as one that tested too little.
+	Difference func(*experiment.Run) (string, error)
+	// Caveats holds warnings that go with a confirmation.
+	Caveats []string
+
 	// Repeat is the try of the recorded seed, if one was made. That seed was picked because it fails, so it is not
 	// counted. But its failure rules out a fix.
 	Repeat *Try
@@ -126,7 +132,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	}
 
 	if r.Verdict().Status == checker.Valid {
-		r.Warnings = append(r.Warnings, p.caveats()...)
+		r.Warnings = slices.Concat(r.Warnings, p.caveats(), t.Caveats)
 	}
 
 	r.Now.Fired = r.fired.String()
@@ -239,6 +245,9 @@ func (p *player) count(ctx context.Context, run *experiment.Run) error {
 func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error) {
 	err := p.Loop.KeepIfCrossCheckFailed(ctx, run)
 	try := newTry(run, p.Target)
+	if err == nil && try.Outcome == tally.Passed {
+		try, err = p.discountIfDifferent(run, try)
+	}
 
 	kind := tryKind{try.Outcome, try.Signature}
 	if err == nil && try.Outcome != tally.Passed && !slices.Contains(p.examples, kind) {
@@ -249,6 +258,21 @@ func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error)
 		}
 	}
 	return try, err
+}
+
+// discountIfDifferent returns the try of a run that has passed. That try tested too little if the run has a
+// [Trial.Difference].
+func (p *player) discountIfDifferent(run *experiment.Run, pass Try) (Try, error) {
+	if p.Difference == nil {
+		return pass, nil
+	}
+	difference, err := p.Difference(run)
+	if difference == "" {
+		return pass, err
+	}
+
+	p.result.difference = difference
+	return Try{Dir: pass.Dir, Seed: pass.Seed, Outcome: tally.Starved, Reason: difference}, err
 }
 
 // triesLeft returns how many more tries the result needs at least.

@@ -34,6 +34,7 @@ import (
 type Scenario struct {
 	Failure string          // the signature
 	Before  harness.Replays // how often the failing build failed
+	Version string          // of the Senkei that measured Before; empty up to release 8
 	Known   []string        // the signatures of other failures, which do not stand in the way of a fix
 	experiment.Spec
 }
@@ -51,6 +52,7 @@ const (
 type scenarioFile struct {
 	Failure  string          `yaml:"failure"`
 	Before   harness.Replays `yaml:"before"`
+	Version  string          `yaml:"version,omitempty"`
 	Checksum string          `yaml:"checksum,omitempty"` // of the load and the faults under which Before was measured
 	Known    []string        `yaml:"known,omitempty"`
 	Settings map[string]any  `yaml:"settings"` // as in test.json
@@ -89,7 +91,7 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 	if err != nil {
 		return err
 	}
-	file := scenarioFile{Failure: s.Failure, Before: s.Before, Known: s.Known, Settings: settings}
+	file := scenarioFile{Failure: s.Failure, Before: s.Before, Version: s.Version, Known: s.Known, Settings: settings}
 	for i, step := range s.Faults {
 		if step.Scene == "" {
 			continue
@@ -188,7 +190,7 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{Failure: file.Failure, Before: file.Before, Known: file.Known}
+	s := &Scenario{Failure: file.Failure, Before: file.Before, Version: file.Version, Known: file.Known}
 	if s.Test, err = parseSettings(file.Settings); err != nil {
 		return nil, fmt.Errorf("settings: %w", err)
 	}
@@ -327,12 +329,12 @@ func isSameStore(a, b string) bool {
 	return errA == nil && errB == nil && os.SameFile(fileA, fileB)
 }
 
-// KeepScenario keeps spec with the run as the scenario of its failure, together with a baseline. It does nothing for a
-// scenario's own file, which never changes, or without a try.
-func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays) error {
+// KeepScenario keeps spec with the run as the scenario of its failure, together with a baseline and the version of Senkei
+// that measured it. It does nothing for a scenario's own file, which never changes, or without a try.
+func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays, version string) error {
 	if r.Scenario != nil || before.Tries == 0 {
 		return nil
 	}
-	s := Scenario{Failure: r.Target().Line, Before: before, Spec: spec}
+	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, Spec: spec}
 	return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
 }
