@@ -197,6 +197,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 		addKnownAdvice(v, cmd, run, r.Unlisted())
 	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
 		v.Add(verdict.RankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
+	case conclusion.Status == checker.Unknown && r.RunsDifferently(): // the reason gives the next step
 	case conclusion.Status == checker.Unknown && r.MayHideFailure():
 		v.Add(verdict.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
 	case conclusion.Status == checker.Unknown && r.LacksAttack():

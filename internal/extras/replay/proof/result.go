@@ -117,7 +117,7 @@ func (r *Result) doubt() string {
 		return "The replay was interrupted."
 	case undecided > 0:
 		return textfmt.Count(undecided, "run") + " stayed undecided."
-	case r.difference != "" && r.Starves():
+	case r.RunsDifferently():
 		return "The scenario cannot run as it was recorded. Find the failure again with this version of Senkei, " +
 			"and test the fix with that run."
 	case r.LacksAttack():
@@ -140,6 +140,9 @@ func (r *Result) doubt() string {
 	}
 	return ""
 }
+
+// RunsDifferently reports whether too many tries tested too little, and a [Trial.Difference] is among the causes.
+func (r *Result) RunsDifferently() bool { return r.difference != "" && r.Starves() }
 
 // LacksAttack reports whether there were enough passes for a confirmation, but they did not repeat the baseline's attack.
 func (r *Result) LacksAttack() bool {
