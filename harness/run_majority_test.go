@@ -26,6 +26,8 @@ type quorumStore struct {
 	needsAll    bool          // it changes nothing while a node is down, but still answers requests that change nothing
 	hangs       bool          // it leaves a write unanswered instead of refusing it
 	losesANode  bool          // once, a follower exits as the leader is killed
+	blindTime   time.Duration // for how long it overlooks a kill, and goes on as before
+	killedAt    time.Duration
 	startTime   time.Duration // for how long a restarted node answers nothing
 	opTimeout   time.Duration
 	leader      history.NodeID
@@ -64,6 +66,7 @@ func (s *quorumStore) currentLeader() history.NodeID {
 
 func (s *quorumStore) Kill(ctx context.Context, nodes ...history.NodeID) error {
 	err := s.fake.Kill(ctx, nodes...)
+	s.killedAt = s.now
 	if s.losesANode && slices.Contains(nodes, s.leader) {
 		other := s.upNodes()[0]
 		s.down[other], s.losesANode = true, false
@@ -94,6 +97,7 @@ func (s *quorumStore) Invoke(p history.Process, n history.NodeID, in history.Inp
 	c, took := cluster.Completion{Process: p}, 8*time.Millisecond
 	changesData := !in.ReadOnly() && (in.F != history.Dequeue || len(s.queues[in.Key]) > 0)
 	isStuck := s.currentLeader() == "" || s.needsAll && len(s.upNodes()) < 3 && changesData
+	isStuck = isStuck && s.now >= s.killedAt+s.blindTime
 
 	switch {
 	case !slices.Contains(s.upNodes(), n):
@@ -186,6 +190,15 @@ func TestAPromisedMajorityMustWriteUnderEveryWorkload(t *testing.T) {
 			requireUnserved(t, playMajority(t, quorumStore{needsAll: true}, promised))
 		})
 	}
+}
+
+func TestWritesBeforeTheElectionDoNotKeepThePromise(t *testing.T) {
+	promised := Test{MajorityServes: true, Rate: 30}
+
+	r := playMajority(t, quorumStore{blindTime: 800 * time.Millisecond}, promised)
+	require.Equal(t, "valid", r.Verdict, r.Reason)
+
+	requireUnserved(t, playMajority(t, quorumStore{blindTime: 800 * time.Millisecond, needsAll: true}, promised))
 }
 
 func TestAStoreWithoutThePromiseMayNeedEveryNode(t *testing.T) {

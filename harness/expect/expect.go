@@ -274,6 +274,18 @@ func (r runData) firstWrite(from, to time.Duration) (history.Op, bool) {
 	return first, found
 }
 
+// lastWrite returns the latest acknowledged write that both began and ended in the given interval.
+func (r runData) lastWrite(from, to time.Duration) (last history.Op, found bool) {
+	for _, ops := range r.keys {
+		for _, op := range ops {
+			if op.Start >= from && op.End <= to && op.End >= last.End && op.Wrote() {
+				last, found = op, true
+			}
+		}
+	}
+	return last, found
+}
+
 // anyOp reports whether any operation of the run satisfies the given predicate.
 func (r runData) anyOp(is func(op history.Op) bool) bool {
 	for _, ops := range r.keys {

@@ -26,6 +26,16 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 	if moments[0] >= window.End {
 		moments = nil
 	}
+
+	// A store that promises to serve must not stop for good after its first writes, which may have come before it noticed
+	// the fault.
+	if e.Fault && e.Within() == seen.promisedRecovery {
+		last, served := seen.lastWrite(window.Start, window.End)
+		if served && last.End+e.Within() < window.End && seen.isHealthyDuring(last.End, window.End) {
+			moments = append(moments, last.End)
+		}
+	}
+
 	// Healing a fault can interrupt writes too, for example if a returning node forces an election. So the
 	// deadline starts again when the fault is healed.
 	if e.Fault && !slices.Contains(seen.lasting, window.Kind) {

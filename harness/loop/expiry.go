@@ -87,6 +87,13 @@ func (lc *lifecycle) watchForTakeover(op history.Op) {
 		if !e.othersServed || s.hasTarget(lc.leader()) {
 			continue
 		}
+
+		// A store may accept writes until it notices the fault, and none afterwards. That does not keep a promise.
+		needsNewUpdate := s.testsPromise() && !lc.service.isVersion0
+		if needsNewUpdate && !isNewUpdate {
+			continue
+		}
+
 		if e.takeoverAt == 0 {
 			e.takeoverAt = op.End
 		}

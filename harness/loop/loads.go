@@ -82,7 +82,7 @@ func (l *loads) isTestingMajority() bool {
 
 // isTestingPromise is like isTestingMajority, but only for a store that has promised such a write.
 func (l *loads) isTestingPromise() bool {
-	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.isInjected() && s.testsMajority() && len(s.Expect) > 0 })
+	return slices.ContainsFunc(l.steps(), func(s *step) bool { return s.isInjected() && s.testsPromise() })
 }
 
 // isDown reports whether a fault has killed or paused node n.

@@ -77,6 +77,9 @@ func (s *step) testsMajority() bool {
 	return s.Scene == nemesis.AvailabilityScene && s.awaitsTakeover()
 }
 
+// testsPromise is like testsMajority, but only for a store that has promised to serve.
+func (s *step) testsPromise() bool { return s.testsMajority() && len(s.Expect) > 0 }
+
 // limitTakeoverWait shortens the fault of s, which is about to begin, if it would probably wait in vain.
 func (lc *lifecycle) limitTakeoverWait(s *step) {
 	// The test of a bare majority gets its full time. It is also the second chance of a store that had a split vote.

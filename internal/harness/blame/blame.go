@@ -39,9 +39,9 @@ const (
 	Expectation Demand = 1 << iota
 	// Election is a step's `leader: new` or `leader: one`.
 	Election
-	// Majority is the promise `available: majority`: while a minority is away, some write succeeds within times.recover.
-	// It is demanded only under the faults that Senkei plans for this, such as [nemesis.AvailabilityScene], which last
-	// until a write succeeds or that time is over.
+	// Majority is the promise `available: majority`: while a minority is away, no time without a write lasts longer than
+	// times.recover. It is demanded only under the faults that Senkei plans for this, such as [nemesis.AvailabilityScene].
+	// They last until a write succeeds after the election, or that time is over.
 	Majority
 
 	// The remaining demands bind every store. They are due times.recover after the last fault has ended.
