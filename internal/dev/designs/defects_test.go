@@ -64,8 +64,10 @@ var (
 		name: "deletes-ignored", breaksElecting: true, breaksFixed: true, workloads: []string{registers},
 		needsDeletes: true, hiddenBy: []string{"deletes"},
 	}
+
+	// Only a restart after a delete shows this. The first kill of all nodes may come too early.
 	deletedReturn = defect{
 		name: "deleted-return", breaksElecting: true, breaksFixed: true, workloads: []string{registers},
-		needsDeletes: true, hiddenBy: slices.Concat([]string{"deletes"}, noRestart),
+		needsDeletes: true, hiddenBy: slices.Concat([]string{"deletes", "kill-all-after-conflict"}, noRestart),
 	}
 )

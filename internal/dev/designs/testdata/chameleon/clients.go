@@ -21,7 +21,7 @@ const (
 	replyUnknown reply = "-UNKNOWN the command may still take effect"
 
 	replyDenied   reply = "-DENIED the client may not delete"
-	replyGone     reply = "-GONE the key was deleted"
+	replyGone     reply = "+GONE the key was deleted" // not an error, which would be like HTTP's 500
 	replyReadOnly reply = "-REFUSED a node is away, so nothing can be changed"
 	replyBusy     reply = "-REFUSED the lock is held"
 	replyFree     reply = "-REFUSED the lock is not held"

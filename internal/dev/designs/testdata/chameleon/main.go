@@ -43,7 +43,7 @@ const (
 const (
 	deletesWork      = "work"
 	deletesDenied    = "denied"    // with an error
-	deletesTombstone = "tombstone" // a read of a deleted key gets an error, like HTTP's 410
+	deletesTombstone = "tombstone" // a read of a deleted key gets an answer of its own, like HTTP's 410
 )
 
 var (
