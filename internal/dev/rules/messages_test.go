@@ -45,6 +45,7 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/transaction.go: runRedisTxn":    "Redis",
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
+	"internal/harness/assertions/stack_traces.go":             "the stack traces of a workload program",
 	"internal/virtual/world/log_watch.go: take":               "the log of a node",
 	"internal/base/gostack/gostack.go":                        "Go's tracebacks",
 	"internal/extras/why/stuck.go: describeWait":              "Go's tracebacks",
