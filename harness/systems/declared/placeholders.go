@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 	"senkei/internal/check/changes"
+	"senkei/internal/check/observed"
 )
 
 // This file interprets a refused compare-and-set that found a placeholder, such as 0, "" or -1. Many stores answer like
@@ -18,13 +18,6 @@ import (
 //
 // If the key certainly held a value, the answer is wrong under either reading. The history then records it as the store
 // gave it, because the verdict quotes it and the failure's signature depends on it.
-
-// isPlaceholder reports whether a store may use v in place of "no value". No built-in workload writes such a value,
-// because each of theirs has a positive number in it.
-func isPlaceholder(v history.Value) bool {
-	isNegative := strings.HasPrefix(strings.TrimPrefix(string(v), `"`), "-")
-	return v != history.Absent && (isNegative || !strings.ContainsAny(string(v), "123456789"))
-}
 
 // withPlaceholders returns a client that interprets placeholders. It returns c if o has no compare-and-set.
 func (s *System) withPlaceholders(c cluster.Client, o history.Object) cluster.Client {
@@ -168,7 +161,7 @@ func (t *registerTracker) end(op history.Op, before keyState) {
 }
 
 func (t *registerTracker) noteData(v history.Value) {
-	if isPlaceholder(v) {
+	if observed.IsPlaceholder(v) {
 		t.data[v] = true
 	}
 }
@@ -195,7 +188,7 @@ func (t *registerTracker) interpret(in history.Input, found history.Value, befor
 	defer t.mu.Unlock()
 
 	t.hasAbsentAnswer = t.hasAbsentAnswer || found == history.Absent
-	if !isPlaceholder(found) {
+	if !observed.IsPlaceholder(found) {
 		return literal
 	}
 
