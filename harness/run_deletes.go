@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/cluster"
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/internal/check/observed"
+	"senkei/internal/harness/traits"
 	"senkei/workloads"
 )
 
@@ -22,6 +24,8 @@ const unclearDeletesMax = 3
 
 // deleteTrial finds out whether the store's deletes can be tested.
 type deleteTrial struct {
+	errorsAreAmbiguous bool // see [traits.ErrorReplier]
+
 	// isProven is set once a key that had a value has been deleted, and then read as empty. From then on, every answer for a
 	// deleted key is taken as it is.
 	isProven         bool
@@ -32,13 +36,18 @@ type deleteTrial struct {
 	obstacle       string // quotes the first answer that kept a delete from being tested
 }
 
-// newDeleteTrial returns nil unless a run of w sends deletes that its user did not ask for to a described store.
-func (t Test) newDeleteTrial(w workloads.Workload) *deleteTrial {
-	addsDeletes := w.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
+// newDeleteTrial returns nil unless the run sends deletes that its user did not ask for to a described store.
+func (t Test) newDeleteTrial(p Parts) *deleteTrial {
+	addsDeletes := p.Workload.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
 	if !addsDeletes || !t.isDescribed() || t.usesLoopVersion0() {
 		return nil
 	}
-	return &deleteTrial{written: map[string]bool{}, deleted: map[string]bool{}, tombstones: map[string]bool{}}
+
+	d := &deleteTrial{written: map[string]bool{}, deleted: map[string]bool{}, tombstones: map[string]bool{}}
+	if replier, err := cluster.SystemAs[traits.ErrorReplier](p.System); err == nil {
+		d.errorsAreAmbiguous = replier.ReadErrorsAreAmbiguous()
+	}
+	return d
 }
 
 // hasGivenUp reports whether no further delete may be sent.
@@ -47,7 +56,7 @@ func (d *deleteTrial) hasGivenUp() bool {
 }
 
 // isTombstone reports whether an operation that is about to be recorded got the store's own answer for a deleted key: one
-// that was not understood, says that the data is gone, or has a placeholder for a value. An error of the server is none.
+// that was not understood, says that the data is gone, or has a placeholder for a value. A failure of the server is none.
 func (d *deleteTrial) isTombstone(op history.Op) bool {
 	if d.isProven || !d.deleted[op.In.Key] || op.In.F != history.Read && op.In.F != history.CAS {
 		return false
@@ -57,8 +66,8 @@ func (d *deleteTrial) isTombstone(op history.Op) bool {
 	}
 
 	// An unclear compare-and-set says little, because its description may lack the rule for any empty key.
-	isUnclearRead := op.In.F == history.Read && op.ErrKind == history.ReplyUnclear
-	return isUnclearRead || op.ErrKind == history.DataGone
+	isUnclear := op.ErrKind == history.ReplyUnclear || op.ErrKind == history.ErrorUnlisted && d.errorsAreAmbiguous
+	return op.In.F == history.Read && isUnclear || op.ErrKind == history.DataGone
 }
 
 // add takes in an operation that has been recorded.

@@ -100,3 +100,11 @@ func isProtocolError(err error) bool {
 	isTyped := syntax || errors.Is(err, errBadRESP) || errors.Is(err, grpc.ErrMalformed)
 	return isTyped || strings.Contains(err.Error(), ": malformed ")
 }
+
+// ReadErrorsAreAmbiguous reports whether registers are read with another protocol than HTTP. Its errors do not say whether
+// the server has failed, or has something to report about the key.
+func (s *System) ReadErrorsAreAmbiguous() bool {
+	register, _ := s.d.Objects.get(string(history.OnRegister))
+	read, _ := register.get(string(history.Read))
+	return slices.ContainsFunc(read.questions(), func(q *Question) bool { return q.protocol() != "http" })
+}
