@@ -111,7 +111,7 @@ func (s *state) refuseCAS(found string) reply {
 	switch {
 	case found == "":
 		return valueReply(s.emptyValue)
-	case s.defect != casFindsZero || s.applied%8 != 0:
+	case s.defect != casFindsZero || s.applied%3 != 0:
 		return valueReply(found)
 	case s.emptyValue == "" || s.emptyValue == "null":
 		return valueReply("0")
