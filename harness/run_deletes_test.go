@@ -14,6 +14,7 @@ import (
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/errmark"
+	"senkei/internal/base/exchange"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -25,7 +26,6 @@ type deleteHabits struct {
 	readErr     error         // the answer to a read of a deleted key
 	readValue   history.Value // or else the value that it finds
 	afterReboot bool          // a deleted key reads as empty until a node has restarted
-	isHTTP      bool          // an error that no rule names is a failure of the server
 }
 
 type deletingStore struct {
@@ -68,19 +68,6 @@ func (s *deletingStore) Invoke(p history.Process, n history.NodeID, in history.I
 	}
 }
 
-type replyingSystem struct {
-	cluster.System
-	isHTTP bool
-}
-
-func (s replyingSystem) ReadErrorsAreAmbiguous() bool { return !s.isHTTP }
-
-// unlistedError is an error of the store for which its description has no rule.
-type unlistedError struct{}
-
-func (unlistedError) Error() string                { return "no rule names the error" }
-func (unlistedError) ErrorKind() history.ErrorKind { return history.ErrorUnlisted }
-
 // runWithDeletes runs workload w under one kill. The workload register gets the deletes of a default run.
 func runWithDeletes(t *testing.T, habits deleteHabits, w workloads.Workload) (Result, *deletingStore) {
 	s := &deletingStore{fake: newFake(), deleteHabits: habits, deleted: map[string]bool{}}
@@ -92,7 +79,7 @@ func runWithDeletes(t *testing.T, habits deleteHabits, w workloads.Workload) (Re
 	require.NoError(t, err)
 
 	kill := nemesis.Schedule{killLeader(8*time.Second, time.Second)}
-	require.NoError(t, Run(t.Context(), test, Parts{Runtime: s, System: replyingSystem{isHTTP: habits.isHTTP}, Workload: w, Schedule: kill}, dir))
+	require.NoError(t, Run(t.Context(), test, Parts{Runtime: s, Workload: w, Schedule: kill}, dir))
 	r, err := Judge(t.Context(), dir, w, RunProperties(), checker.Limits{})
 	require.NoError(t, err)
 	return r, s
@@ -107,18 +94,18 @@ func TestUnaskedDeletesCountOnlyIfTheyAreBroken(t *testing.T) {
 		habits deleteHabits
 		want   string
 	}{
-		"they work":                      {deleteHabits{}, tested},
-		"they are denied":                {deleteHabits{denial: cluster.ErrNoEffect}, untested},
-		"their answer is unclear":        {deleteHabits{denial: errUnclear}, untested},
-		"a deleted key is unclear":       {deleteHabits{readErr: errUnclear}, untested},
-		"a deleted key is gone":          {deleteHabits{readErr: errmark.Mark(cluster.ErrNoEffect, cluster.ErrGone)}, untested},
-		"a deleted key holds no text":    {deleteHabits{readValue: `""`}, untested},
-		"a deleted key is an error":      {deleteHabits{readErr: unlistedError{}}, untested},
-		"a deleted key fails the server": {deleteHabits{readErr: unlistedError{}, isHTTP: true}, invalid},
-		"they do nothing":                {deleteHabits{ignores: true}, invalid},
-		"a deleted key holds a number":   {deleteHabits{readValue: "99999"}, invalid},
-		"a deleted key breaks reads":     {deleteHabits{readErr: fmt.Errorf("connection reset")}, invalid},
-		"a restart fills deleted keys":   {deleteHabits{readValue: `""`, afterReboot: true}, invalid},
+		"they work":                    {deleteHabits{}, tested},
+		"they are denied":              {deleteHabits{denial: cluster.ErrNoEffect}, untested},
+		"their answer is unclear":      {deleteHabits{denial: errUnclear}, untested},
+		"a deleted key is unclear":     {deleteHabits{readErr: errUnclear}, untested},
+		"a deleted key is gone":        {deleteHabits{readErr: errmark.Mark(cluster.ErrNoEffect, cluster.ErrGone)}, untested},
+		"a deleted key holds no text":  {deleteHabits{readValue: `""`}, untested},
+		"a deleted key is declined":    {deleteHabits{readErr: errmark.Mark(cluster.ErrNoEffect, exchange.ErrDeclined)}, untested},
+		"a restart makes one declined": {deleteHabits{readErr: exchange.ErrDeclined, afterReboot: true}, invalid},
+		"they do nothing":              {deleteHabits{ignores: true}, invalid},
+		"a deleted key holds a number": {deleteHabits{readValue: "99999"}, invalid},
+		"a deleted key breaks reads":   {deleteHabits{readErr: fmt.Errorf("connection reset")}, invalid},
+		"a restart fills deleted keys": {deleteHabits{readValue: `""`, afterReboot: true}, invalid},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, _ := runWithDeletes(t, c.habits, workloads.Register())

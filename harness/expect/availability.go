@@ -102,7 +102,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 
 	if v.Status == checker.Valid && isTooLong(e.Healthy.Silence, e.Healthy.Since) && !a.HasWarned {
 		v.Reason = textfmt.Sentence(a.describeSilence(e.Healthy.Silence, e.Healthy.Since)) +
-			" If the store must survive that, add `available: majority` to its promise."
+			" If the store must survive that, give the step an `expect` with `recovers-within`."
 	}
 
 	if stalled > time.Second {

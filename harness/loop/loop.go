@@ -250,6 +250,9 @@ func (l *Loop) complete(c cluster.Completion) error {
 		if r, ok := l.recorder.(detailRecorder); ok {
 			r.Classify(c.Process, cluster.ErrorKindOf(c.Err))
 		}
+		if r, ok := l.recorder.(errorRecorder); ok {
+			r.NoteError(c.Process, c.Err)
+		}
 	}
 	if c.Node != "" && l.redirect != nil {
 		l.redirect(c.Process, c.Node)

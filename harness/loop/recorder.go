@@ -31,6 +31,11 @@ type detailRecorder interface {
 	Aim(targets []history.NodeID, links [][2]history.NodeID)
 }
 
+// errorRecorder is a Recorder that needs the error of an operation itself, before the completion is recorded.
+type errorRecorder interface {
+	NoteError(p history.Process, err error)
+}
+
 var _ detailRecorder = (*history.Recorder)(nil)
 
 // recordInForce records that f, the attempt's fault or a part of it, has come into force.

@@ -11,6 +11,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
+	"senkei/internal/base/exchange"
 	"senkei/internal/check/changes"
 )
 
@@ -239,6 +241,9 @@ func (c *client) runSteps(
 		}
 		if err != nil && a.unsent && i == 0 {
 			err = markNoEffect(err)
+		}
+		if err != nil && in.F == history.Read && !a.isServerFailure() {
+			err = errmark.Mark(err, exchange.ErrDeclined)
 		}
 		c.s.traceAnswer(at, in, r, a, rule, err)
 		return out, err

@@ -44,6 +44,11 @@ func (a response) isOutage() bool {
 	return http.StatusBadGateway <= a.status && a.status <= http.StatusGatewayTimeout || a.code == "UNAVAILABLE"
 }
 
+// isServerFailure reports whether the answer says that the server has failed, and not something about the request.
+func (a response) isServerFailure() bool {
+	return a.status >= http.StatusInternalServerError || a.isOutage() || a.unsent
+}
+
 // noRuleError returns the error for a response that no rule matches, with a rule that would.
 func noRuleError(a response) error {
 	conditions, _ := conditionsOf(a)
@@ -99,12 +104,4 @@ func isProtocolError(err error) bool {
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	isTyped := syntax || errors.Is(err, errBadRESP) || errors.Is(err, grpc.ErrMalformed)
 	return isTyped || strings.Contains(err.Error(), ": malformed ")
-}
-
-// ReadErrorsAreAmbiguous reports whether registers are read with another protocol than HTTP. Its errors do not say whether
-// the server has failed, or has something to report about the key.
-func (s *System) ReadErrorsAreAmbiguous() bool {
-	register, _ := s.d.Objects.get(string(history.OnRegister))
-	read, _ := register.get(string(history.Read))
-	return slices.ContainsFunc(read.questions(), func(q *Question) bool { return q.protocol() != "http" })
 }

@@ -1,7 +1,14 @@
 // Package exchange carries an operation's raw requests and replies from its client to the run that records them.
 package exchange
 
-import "context"
+import (
+	"context"
+	"errors"
+)
+
+// ErrDeclined marks the error of a read to which the store replied, without saying that it had failed as a server. HTTP's
+// 410 is such a reply, and its 500 is not. The other protocols have only one form of error, so each of theirs counts.
+var ErrDeclined = errors.New("the store declined the read")
 
 // Exchange is one request and its reply, as text. The JSON names are stored with a run.
 type Exchange struct {

@@ -59,7 +59,7 @@ func (t *Tally) Checks() cluster.ProgramChecks {
 	checks := cluster.ProgramChecks{Failure: t.failure, Doubt: t.doubt}
 	if t.handled > 0 {
 		checks.Warning = fmt.Sprintf("The workload program printed %s to workload.log, and went on. If that is harmless, "+
-			"list it under logs.allow. The first: %s.", textfmt.Count(t.handled, "stack trace"), t.firstException)
+			"add a regular expression for it to logs.allow. The first: %s.", textfmt.Count(t.handled, "stack trace"), t.firstException)
 	}
 
 	for _, message := range slices.Sorted(maps.Keys(t.held)) {

@@ -7,13 +7,14 @@
 // Only [history.Op.Wrote] shows that the store accepts writes, whatever the workload. A read, a read-only transaction, a
 // refused compare-and-set or a dequeue from an empty queue does not.
 //
-// A time without writes that misses no demand is never INVALID:
+// A time without writes that misses no demand is never INVALID. A healthy majority is one whose nodes no fault has hit, and
+// that are connected to each other.
 //
-//   - If the faults leave no healthy majority, the store owes nothing. The run can be VALID.
+//   - If the planned faults leave no healthy majority, the store owes nothing. The run can be VALID.
 //   - If they leave one, but the store does not promise that a majority serves, it owes nothing while a fault is in force,
 //     however short its time to recover. The run can be VALID, with a warning. See [Owed].
-//   - If the store owed writes, and accepted none for longer than its time to recover, but did so again in the end, the run
-//     is UNKNOWN. The cause may be a busy machine.
+//   - Any other time without writes makes the run UNKNOWN if it is longer than the time to recover, because the cause may be
+//     a busy machine. That is a gap between two faults, or one under a fault that was not planned to test the promise.
 //
 // A demand is missed only if the run has watched for all of its time. If the run ended first, or another fault took the
 // majority away before then, the run is UNKNOWN. After the faults, that time does not include a stall of Senkei, and begins
@@ -34,14 +35,14 @@ type Demand uint8
 
 // The demands.
 const (
-	// Expectation is an expect that the user wrote in a step of the schedule: `available: true`, `recovers-within`,
-	// `commits: some`. It binds every store, whatever it promises.
+	// Expectation is an expect that the user wrote in a step of the schedule. `available: true` allows gaps of two seconds,
+	// `recovers-within` names its time, and `commits: some` needs one write. It binds every store, whatever it promises.
 	Expectation Demand = 1 << iota
 	// Election is a step's `leader: new` or `leader: one`.
 	Election
 	// Majority is the promise `available: majority`: while a minority is away, no time without a write lasts longer than
 	// times.recover. It is demanded only under the faults that Senkei plans for this, such as [nemesis.AvailabilityScene].
-	// They last until a write succeeds after the election, or that time is over.
+	// Such a fault stays until a write succeeds after the election, or until times.recover has passed.
 	Majority
 
 	// The remaining demands bind every store. They are due times.recover after the last fault has ended.
@@ -50,8 +51,8 @@ const (
 	AnyOperation
 	// AnyWrite demands that some write succeeds again.
 	AnyWrite
-	// EveryRequest demands that each node, key and kind of request works again, if it did before. The store as a whole serves
-	// then, and package recovery knows which requests a correct one may refuse.
+	// EveryRequest demands that each node, key and kind of request works again, if it did before. It concerns a store that
+	// otherwise serves. Package recovery knows which single requests a correct store may refuse.
 	EveryRequest
 	// Restart demands that each node starts again.
 	Restart
@@ -94,7 +95,7 @@ var excuses = []struct {
 	// A fault may still be in force, or a correct store need not survive it.
 	{afterFaults, Run.lastingFault},
 	// A node logged that the machine denied it memory, disk space, files or its port. After the faults, it also counts if
-	// something outside the run killed a node at any time.
+	// something outside the run killed a node at any time. It excuses no Expectation, whose own step may have caused it.
 	{Majority | AnyWrite | EveryRequest, Run.machine},
 	// Senkei chose the requests, and they may not suit the user's own workload.
 	{EveryRequest, Run.ownWorkload},

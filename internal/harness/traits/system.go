@@ -19,10 +19,6 @@ type LogShortener interface {
 	ShortLog(set []string) []string
 }
 
-// ErrorReplier is a system whose protocol may have only one form of error. A reply about the key, which HTTP would give
-// the status 410, then looks like a failure of the server.
-type ErrorReplier interface{ ReadErrorsAreAmbiguous() bool }
-
 // FileGiver is a system that puts files, such as a configuration, into its nodes' data directories.
 type FileGiver interface{ GivenFiles() []string }
 

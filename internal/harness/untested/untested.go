@@ -66,6 +66,11 @@ func (r Run) List() (all []report.Omission) {
 		doubt = "perhaps "
 	}
 
+	// The run has tried these, so its user would take them for tested.
+	if r.DeleteObstacle != "" {
+		add("deletes", "deletes", r.deleteRemedy())
+	}
+
 	// The basic faults.
 	if isReplicated && !r.Failover {
 		add(Failover, r.describeFailover(), r.failoverRemedy())
@@ -108,7 +113,7 @@ func (r Run) List() (all []report.Omission) {
 	if isReplicated && !r.ComparesReplicas {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
 	}
-	if r.UsesRegisters && (!r.Succeeded[history.Delete] || r.DeleteObstacle != "") {
+	if r.UsesRegisters && !r.Succeeded[history.Delete] && r.DeleteObstacle == "" {
 		add("deletes", "deletes", r.deleteRemedy())
 	}
 
