@@ -36,6 +36,9 @@ func drawStore(seed uint64) store {
 	if s.workload == registers && !s.defect.needsDeletes {
 		s.deletes = pick(rng, deletesWork, deletesUndescribed, deletesFail, deletesUnclear, deletesTombstone)
 	}
+	if s.deletes == deletesTombstone && seed%2 == 1 {
+		s.deletes = deletesGone
+	}
 
 	// A fixed primary cannot keep this promise, so few of its users make it.
 	s.promisesMajority = rng.IntN(3) > 0

@@ -44,6 +44,7 @@ var (
 	// No rule names the denial, nor the answer to a read of a tombstone.
 	deletesUnclear   = deleteHabit{name: "deletes-unclear", flag: "denied", isDescribed: true}
 	deletesTombstone = deleteHabit{name: "deletes-tombstone", flag: "tombstone", isDescribed: true}
+	deletesGone      = deleteHabit{name: "deletes-gone", flag: "gone", isDescribed: true}
 )
 
 // A store is a cell with its habits, and with the settings of its user. An empty setting leaves senkei's default.

@@ -20,11 +20,12 @@ const (
 	replyRefused reply = "-REFUSED the command is in no log"
 	replyUnknown reply = "-UNKNOWN the command may still take effect"
 
-	replyDenied   reply = "-DENIED the client may not delete"
-	replyGone     reply = "+GONE the key was deleted" // not an error, which would be like HTTP's 500
-	replyReadOnly reply = "-REFUSED a node is away, so nothing can be changed"
-	replyBusy     reply = "-REFUSED the lock is held"
-	replyFree     reply = "-REFUSED the lock is not held"
+	replyDenied    reply = "-DENIED the client may not delete"
+	replyTombstone reply = "+GONE the key was deleted"
+	replyGone      reply = "-GONE the key was deleted"
+	replyReadOnly  reply = "-REFUSED a node is away, so nothing can be changed"
+	replyBusy      reply = "-REFUSED the lock is held"
+	replyFree      reply = "-REFUSED the lock is not held"
 
 	noReply reply = "" // the client waits until it gives up
 )

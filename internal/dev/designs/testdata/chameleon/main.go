@@ -44,6 +44,7 @@ const (
 	deletesWork      = "work"
 	deletesDenied    = "denied"    // with an error
 	deletesTombstone = "tombstone" // a read of a deleted key gets an answer of its own, like HTTP's 410
+	deletesGone      = "gone"      // that answer is an error
 )
 
 var (
@@ -52,7 +53,7 @@ var (
 		none, noDisk, leaderReads, followerReads, commitsAlone, allMustAck, noCatchUp, deletedReturn, waitsForPeer,
 		degradesToReads, casFindsZero, deletesIgnored,
 	}
-	deleteHabits = []string{deletesWork, deletesDenied, deletesTombstone}
+	deleteHabits = []string{deletesWork, deletesDenied, deletesTombstone, deletesGone}
 )
 
 type config struct {

@@ -58,7 +58,11 @@ func (s *state) evaluate(c command) (result reply, changes map[string]string) {
 
 	switch c.Op {
 	case "GET":
-		if s.deletes == deletesTombstone && wasWritten && value == "" {
+		isDeleted := wasWritten && value == ""
+		if isDeleted && s.deletes == deletesTombstone {
+			return replyTombstone, nil
+		}
+		if isDeleted && s.deletes == deletesGone {
 			return replyGone, nil
 		}
 		return valueReply(value), nil
