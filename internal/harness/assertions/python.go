@@ -24,12 +24,25 @@ var (
 	// runtimeEntries are the functions in which Python begins a thread, a child process or a module.
 	runtimeEntries = []string{"_bootstrap_inner", "_bootstrap", "_run_module_as_main"}
 
-	errorRecord = regexp.MustCompile(`\b(ERROR|WARNING|CRITICAL)\b`)
-	catchAll    = regexp.MustCompile(`^except\s*:|\b(Base)?Exception\b`)
-	// programmingError matches the exceptions that a handler for failed requests does not catch, unless it names them.
-	programmingError = regexp.MustCompile(`^(Assertion|Attribute|Index|Key|Name|Runtime|Type|Value|ZeroDivision)Error\b`)
-	raiseStatement   = regexp.MustCompile(`(^|[:;]\s*)raise\b`)
+	errorRecord = regexp.MustCompile(`\b(ERROR|CRITICAL)\b`)
+	// fatalStatement matches a statement that raises an exception, or exits with an error.
+	fatalStatement = regexp.MustCompile(`(^|[:;]\s*)(raise\b|(sys\.|os\._)exit\([1-9])`)
+	// exceptClause captures the classes that a handler names.
+	exceptClause = regexp.MustCompile(`^except\*?\s*(.*?)(\s+as\s+\w+)?\s*:`)
+	// className captures the name of a class without its module.
+	className = regexp.MustCompile(`(?:\w+\.)*(\w+)`)
 )
+
+// narrowExceptions lists the built-in exceptions that are no failed request, each with the other names that catch it. A
+// handler for one of them catches nothing else. Of any other class, Senkei does not know the hierarchy.
+var narrowExceptions = map[string][]string{
+	"KeyboardInterrupt": nil, "SystemExit": nil, "AssertionError": nil, "AttributeError": nil, "NameError": nil,
+	"TypeError": nil, "RuntimeError": nil, "ValueError": nil, "LookupError": nil,
+	"KeyError":          {"LookupError"},
+	"IndexError":        {"LookupError"},
+	"JSONDecodeError":   {"ValueError"},
+	"ZeroDivisionError": {"ArithmeticError"},
+}
 
 // endedPython reports whether the exception of a Python traceback went uncaught.
 func (t *stackTrace) endedPython() bool {
@@ -38,11 +51,20 @@ func (t *stackTrace) endedPython() bool {
 	}
 
 	// A child that dies prints the same text as a handler at the top level of a script, so only the source can tell.
+	wasLogged := errorRecord.MatchString(t.heading)
 	source := readSource(t.outermost.file)
 	if t.outermost.line < 1 || t.outermost.line > len(source) {
-		return !errorRecord.MatchString(t.heading)
+		return !wasLogged
 	}
-	return !isCaught(source, t.outermost.line-1, t.exception)
+
+	handlers := handlersAround(source, t.outermost.line-1)
+	if len(handlers) == 0 {
+		return true
+	}
+
+	// Where the handlers leave a doubt, a log record above the traceback or the user's logs.allow settles it.
+	isCaught := slices.ContainsFunc(handlers, func(h handler) bool { return !h.mayBeFatal && h.catches(t.exception) })
+	return !isCaught && !wasLogged && !t.isAllowed
 }
 
 // readSource returns the lines of a script, or nil if it cannot be read.
@@ -59,9 +81,39 @@ func readSource(path string) []string {
 	return strings.Split(string(text), "\n")
 }
 
-// isCaught reports whether a try statement around the line with the given index catches the exception. It goes by
-// indentation.
-func isCaught(source []string, index int, exception string) bool {
+// handler is an except clause with its body.
+type handler struct {
+	code       string // all of it, in one line
+	mayBeFatal bool   // it may raise the exception again, or end the process
+}
+
+// catches reports whether the handler probably catches the exception that the last line of a traceback names.
+func (h handler) catches(exception string) bool {
+	clause, thrown := exceptClause.FindStringSubmatch(h.code), className.FindStringSubmatch(exception)
+	if clause == nil || thrown == nil {
+		return false
+	}
+	if clause[1] == "" {
+		return true
+	}
+
+	bases, isNarrow := narrowExceptions[thrown[1]]
+	for _, class := range className.FindAllStringSubmatch(clause[1], -1) {
+		name := class[1]
+		_, catchesOnlyItself := narrowExceptions[name]
+
+		switch {
+		case name == thrown[1], name == "Exception", name == "BaseException", slices.Contains(bases, name):
+			return true
+		case !isNarrow && !catchesOnlyItself: // such as OSError, or the base class of a client library
+			return true
+		}
+	}
+	return false
+}
+
+// handlersAround returns the handlers of the try statements around the line with the given index. It goes by indentation.
+func handlersAround(source []string, index int) (handlers []handler) {
 	depth, _ := splitIndent(source[index])
 	depth++ // the line itself may be a try statement
 
@@ -72,19 +124,15 @@ func isCaught(source []string, index int, exception string) bool {
 		}
 
 		depth = indent
-		if strings.HasPrefix(code, "try:") && hasHandler(source[i+1:], depth, exception) {
-			return true
+		if strings.HasPrefix(code, "try:") {
+			handlers = append(handlers, handlersOf(source[i+1:], depth)...)
 		}
 	}
-	return false
+	return handlers
 }
 
-// hasHandler reports whether a try statement has a handler that may catch the exception, and does not raise it again.
-// lines follow the word "try", which has the given indentation.
-func hasHandler(lines []string, depth int, exception string) bool {
-	name := programmingError.FindString(exception)
-	inHandler := false
-
+// handlersOf returns the handlers of a try statement. lines follow the word "try", which has the given indentation.
+func handlersOf(lines []string, depth int) (handlers []handler) {
 	for _, line := range lines {
 		indent, code := splitIndent(line)
 		if code == "" {
@@ -92,26 +140,29 @@ func hasHandler(lines []string, depth int, exception string) bool {
 		}
 
 		if indent <= depth {
-			isClause := indent == depth && strings.HasPrefix(code, "except")
-			if inHandler || !isClause {
+			if indent < depth || !strings.HasPrefix(code, "except") {
 				break
 			}
-			inHandler = name == "" || strings.Contains(code, name) || catchAll.MatchString(code)
+			handlers = append(handlers, handler{})
 		}
-		if inHandler && raiseStatement.MatchString(code) {
-			return false
+		if last := len(handlers) - 1; last >= 0 {
+			handlers[last].code += code
+			handlers[last].mayBeFatal = handlers[last].mayBeFatal || fatalStatement.MatchString(code)
 		}
 	}
-	return inHandler
+	return handlers
 }
 
-// splitIndent returns the width of a line's indentation, and its code. That is "" for a comment, and for a line that
-// only closes brackets.
+// splitIndent returns the width of a line's indentation, and its code. That is "" for a comment. A line that begins by
+// closing a bracket continues an earlier one, and counts as indented without limit.
 func splitIndent(line string) (indent int, code string) {
-	code = strings.TrimLeft(line, " \t")
-	indent = len(line) - len(code)
-	if strings.HasPrefix(code, "#") || strings.HasPrefix(code, ")") {
-		return indent, ""
+	code = strings.TrimSpace(line)
+	switch {
+	case strings.HasPrefix(code, "#"):
+		return 0, ""
+	case strings.HasPrefix(code, ")"):
+		return sourceBytesMax, code
+	default:
+		return len(line) - len(strings.TrimLeft(line, " \t")), code
 	}
-	return indent, strings.TrimSpace(code)
 }

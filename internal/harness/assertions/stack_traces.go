@@ -18,7 +18,8 @@ var (
 	// that the program goes on to catch, and nothing tells the two apart.
 	deathNotice = regexp.MustCompile(strings.Join([]string{
 		`^Exception in thread `, // Python and Java
-		`^Exception ignored in thread started by`,
+		`^Exception ignored in (thread started by|atexit callback)`,
+		`\bexception calling callback for <Future`,
 		`^Process \S+-[\d:]+:$`, // multiprocessing
 		`\b(Task|Future) exception was never retrieved`,
 		`\bException in callback \S+\(`,

@@ -49,6 +49,8 @@ func TestAHandledExceptionIsAWarningAndADeathIsADoubt(t *testing.T) {
 	for _, text := range []string{
 		"Exception in thread Thread-1 (work):\n" + inFunction,
 		"Exception ignored in thread started by: <function work at 0x7f>\n" + inFunction,
+		"Exception ignored in atexit callback: <function check at 0x7f>\n" + inFunction,
+		"WARNING:root:starting\n" + traceback("<module>", "KeyError: boom"),
 		"Process reader:\n" + traceback("_bootstrap", "KeyError: boom"),
 		"ERROR:asyncio:Task exception was never retrieved\nfuture: <Task finished>\n" + inFunction,
 		"Exception in callback work() at load.py:2\nhandle: <Handle work()>\n" + inFunction,
@@ -81,6 +83,12 @@ func TestAScriptShowsWhetherItsTopLevelCaughtAnException(t *testing.T) {
 		{tried + "    except Exception:\n        log()\n", "TypeError", true},
 		{tried + "    except Exception:\n        log()\n        raise\n", "TypeError", false},
 		{tried + "    finally:\n        close()\n", "OSError", false},
+		{tried + "    except KeyboardInterrupt:\n        pass\n", "ConnectionResetError", false},
+		{tried + "    except TimeoutError as e:\n        pass\n", "json.decoder.JSONDecodeError", false},
+		{tried + "    except ValueError as e:\n        log()\n", "json.decoder.JSONDecodeError", true},
+		{tried + "    except (\n        OSError,\n        LookupError,\n    ):\n        log()\n", "KeyError", true},
+		{tried + "    except store.Error:\n        log()\n", "store.errors.NoLeader", true},
+		{tried + "    except OSError:\n        log()\n        sys.exit(1)\n", "OSError", false},
 		{"try: get()\nexcept: log()\n", "KeyError", true},
 		{"try:\n    put()\nexcept OSError:\n    get()\n", "OSError", false},
 		{"try:\n    put()\nexcept OSError:\n    log()\nget()\n", "OSError", false},
@@ -94,4 +102,15 @@ func TestAScriptShowsWhetherItsTopLevelCaughtAnException(t *testing.T) {
 		require.Equal(t, c.isCaught, checks.Doubt == "", c.script)
 		require.Equal(t, c.isCaught, checks.Warning != "", c.script)
 	}
+}
+
+func TestALogRecordSettlesWhetherAHandlerRaisedAgain(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "load.py")
+	script := "try:\n    get()\nexcept OSError:\n    if last:\n        raise\n    logging.exception('again')\n"
+	require.NoError(t, os.WriteFile(path, []byte(script), 0o644))
+	trace := fmt.Sprintf("Traceback (most recent call last):\n  File \"%s\", line 2, in <module>\nOSError: boom\n", path)
+
+	require.Empty(t, checksOfOutput(t, "ERROR:root:again\n"+trace).Doubt)
+	require.Zero(t, checksOfOutput(t, strings.Replace(trace, "boom", "harmless", 1)))
+	require.NotEmpty(t, checksOfOutput(t, "ERROR:root:again\n"+trace+trace).Doubt)
 }
