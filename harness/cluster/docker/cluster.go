@@ -38,6 +38,7 @@ type Cluster struct {
 	http    *http.Client // for requests to the agents
 	sys     cluster.System
 	secrets *redact.Redactor // of sys
+	scratch *scratchGuess
 	// object is the kind of object that clients operate on.
 	object    history.Object
 	run       string

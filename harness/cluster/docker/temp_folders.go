@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"senkei/harness/cluster"
 	"senkei/internal/base/checkout"
@@ -25,6 +26,24 @@ import (
 
 // runKey matches the prefix of the keys that a run on local processes has stored.
 var runKey = regexp.MustCompile(`senkei_[0-9a-f]{12}_`)
+
+// scratchGuess decides which temporary folders the nodes get. If they do not start, Senkei tries the reverse.
+type scratchGuess struct {
+	isReversed bool
+	wasMade    atomic.Bool // for some folder with files in it
+}
+
+// wantsCopy reports whether each of so many nodes should get a copy of a folder with these entries.
+func (g *scratchGuess) wantsCopy(entries []scratchEntry, nodes int) bool {
+	if len(entries) <= 1 { // the folder is missing or empty
+		return len(entries) == 1
+	}
+	g.wasMade.Store(true)
+
+	// A node's data from an earlier run lists its peers under addresses that they no longer have.
+	hasOldPeers := nodes > 1 && slices.ContainsFunc(entries, scratchEntry.holdsRunKeys)
+	return hasOldPeers == g.isReversed
+}
 
 // isScratchFolder reports whether path is a temporary folder, such as /tmp/store-n1, which is copied and not mounted. But a
 // whole project may lie in /tmp, around the description's folder.
@@ -50,10 +69,8 @@ func (c *Cluster) copyScratchFolders(ctx context.Context, p cluster.Process, con
 			continue
 		}
 
-		// A node's data from an earlier run lists its peers under addresses that they no longer have.
 		entries := c.sandbox.scratchEntries(folder)
-		hasOldPeers := len(c.order) > 1 && slices.ContainsFunc(entries, scratchEntry.holdsRunKeys)
-		if len(entries) == 0 || hasOldPeers {
+		if !c.scratch.wantsCopy(entries, len(c.order)) {
 			continue
 		}
 

@@ -12,7 +12,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
-	"senkei/history"
 )
 
 // makeScratch creates a folder in temp with the given files, which all users may read.
@@ -93,8 +92,35 @@ func TestACopyOfATemporaryFolderOpensNoPrivateFile(t *testing.T) {
 
 func TestAClusterGetsNoCopyOfAnEarlierRunsData(t *testing.T) {
 	folder := makeScratch(t, "/tmp", map[string]string{"wal": "put senkei_0123456789ab_k1 7"})
+	entries := (&sandbox{view: newHostView(nobody, nil)}).scratchEntries(folder)
 
-	// A copy would need the daemon, which this cluster lacks.
-	c := &Cluster{order: []history.NodeID{"n1", "n2"}, sandbox: &sandbox{view: newHostView(nobody, nil)}}
-	require.NoError(t, c.copyScratchFolders(t.Context(), cluster.Process{Binary: "/bin/sh", Args: []string{folder}}, "n1"))
+	var first scratchGuess
+	require.True(t, first.wantsCopy(entries, 1))
+	require.False(t, first.wantsCopy(entries, 2))
+	require.True(t, first.wasMade.Load())
+	require.True(t, (&scratchGuess{isReversed: true}).wantsCopy(entries, 2))
+}
+
+// lockingSystem exits at once if it finds the file LOCK in a folder.
+type lockingSystem struct {
+	cluster.System
+	folder string
+}
+
+func (s lockingSystem) Launch(e cluster.Endpoint) cluster.Launch {
+	l := s.System.Launch(e)
+	p := &l.Processes[0]
+	p.Binary, p.Args = "/bin/sh", append([]string{"-c", `[ ! -e "$0/LOCK" ] && exec "$@"`, s.folder, p.Binary}, p.Args...)
+	return l
+}
+
+func TestANodeThatRejectsALeftoverStartsWithoutIt(t *testing.T) {
+	r := newRuns(t)
+	if _, err := mountingDaemon(cluster.Process{Binary: "/bin/sh"}); err != nil {
+		t.Skip(err)
+	}
+
+	leftover := makeScratch(t, "/tmp", map[string]string{"LOCK": ""})
+	c := startOneNode(t, r, lockingSystem{clustertest.System(t), leftover})
+	require.True(t, c.scratch.isReversed)
 }
