@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -12,7 +13,6 @@ import (
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/internal/base/exchange"
-	"senkei/internal/check/observed"
 	"senkei/workloads"
 )
 
@@ -22,6 +22,9 @@ import (
 
 // unclearDeletesMax is the number of unclear answers after which no further delete is sent. The first may be an accident.
 const unclearDeletesMax = 3
+
+// workloadValue matches the values that the workload writes: a positive number, also as a padded string.
+var workloadValue = regexp.MustCompile(`^"? ?[1-9]\d*\.*"?$`)
 
 // deleteTrial finds out whether the store's deletes can be tested.
 type deleteTrial struct {
@@ -56,13 +59,13 @@ func (d *deleteTrial) hasGivenUp() bool {
 }
 
 // isTombstone reports whether an operation that is about to be recorded got the store's own answer for a deleted key: one
-// that was not understood, says that the data is gone, or has a placeholder for a value.
+// that was not understood, says that the data is gone, or has a value that the workload would never write.
 func (d *deleteTrial) isTombstone(op history.Op) bool {
 	if d.isProven || !d.deleted[op.In.Key] || op.In.F != history.Read && op.In.F != history.CAS {
 		return false
 	}
 	if op.Outcome == history.OK {
-		return observed.IsPlaceholder(op.Out.Value)
+		return op.Out.Value != history.Absent && !workloadValue.MatchString(string(op.Out.Value))
 	}
 
 	// An unclear compare-and-set says little, because its description may lack the rule for any empty key.

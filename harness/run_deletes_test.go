@@ -102,6 +102,7 @@ func TestUnaskedDeletesCountOnlyIfTheyAreBroken(t *testing.T) {
 		"a deleted key holds no text":  {deleteHabits{readValue: `""`}, untested},
 		"a deleted key is declined":    {deleteHabits{readErr: errmark.Mark(cluster.ErrNoEffect, exchange.ErrDeclined)}, untested},
 		"a restart makes one declined": {deleteHabits{readErr: exchange.ErrDeclined, afterReboot: true}, invalid},
+		"a deleted key holds a record": {deleteHabits{readValue: `{"deleted_at":1799}`}, untested},
 		"they do nothing":              {deleteHabits{ignores: true}, invalid},
 		"a deleted key holds a number": {deleteHabits{readValue: "99999"}, invalid},
 		"a deleted key breaks reads":   {deleteHabits{readErr: fmt.Errorf("connection reset")}, invalid},

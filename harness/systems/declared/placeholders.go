@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 	"senkei/internal/check/changes"
-	"senkei/internal/check/observed"
 )
 
 // This file interprets a refused compare-and-set that found a placeholder, such as 0, "" or -1. Many stores answer like
@@ -18,6 +18,13 @@ import (
 //
 // If the key certainly held a value, the answer is wrong under either reading. The history then records it as the store
 // gave it, because the verdict quotes it and the failure's signature depends on it.
+
+// isPlaceholder reports whether a store might return v for a key without a value, as with 0, "", -1 or "none". No built-in
+// workload writes such a value, because each of theirs has a positive number in it.
+func isPlaceholder(v history.Value) bool {
+	isNegative := strings.HasPrefix(strings.TrimPrefix(string(v), `"`), "-")
+	return v != history.Absent && (isNegative || !strings.ContainsAny(string(v), "123456789"))
+}
 
 // withPlaceholders returns a client that interprets placeholders. It returns c if o has no compare-and-set.
 func (s *System) withPlaceholders(c cluster.Client, o history.Object) cluster.Client {
@@ -161,7 +168,7 @@ func (t *registerTracker) end(op history.Op, before keyState) {
 }
 
 func (t *registerTracker) noteData(v history.Value) {
-	if observed.IsPlaceholder(v) {
+	if isPlaceholder(v) {
 		t.data[v] = true
 	}
 }
@@ -188,7 +195,7 @@ func (t *registerTracker) interpret(in history.Input, found history.Value, befor
 	defer t.mu.Unlock()
 
 	t.hasAbsentAnswer = t.hasAbsentAnswer || found == history.Absent
-	if !observed.IsPlaceholder(found) {
+	if !isPlaceholder(found) {
 		return literal
 	}
 
