@@ -80,7 +80,7 @@ var excuses = []struct {
 	{duringFaults, Run.heldWrites},
 	// Senkei itself stood still for most of the time.
 	{duringFaults, Run.stall},
-	// No request failed or had to wait, so nobody asked the store in vain.
+	// Nobody asked the store in vain: no request failed or had to wait, apart from a few to nodes under a fault.
 	{Expectation, Run.idleClients},
 	// The nodes that might have accepted a write got none in the second half of the time: the rate was low, their clients
 	// still waited for earlier answers, or they asked only for locks that may have been held.

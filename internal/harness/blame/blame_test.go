@@ -115,6 +115,14 @@ func TestAnExpectationIsMissedOnlyIfAClientAskedInVain(t *testing.T) {
 	quickRead := request(history.Read, "n2", 25*s, 25*s+time.Millisecond, history.OK)
 	assert.NotEmpty(t, runOf(quickRead).Excuse(outage(Expectation)))
 
+	toDeadNode := refused(history.Write, "n1", 22*s)
+	assert.NotEmpty(t, runOf(quickRead, toDeadNode).Excuse(outage(Expectation)))
+	assert.Empty(t, runOf(slices.Repeat([]history.Op{toDeadNode}, 20)...).Excuse(outage(Expectation)))
+
+	stuck := request(history.Write, "n1", 21*s, 31*s, history.Unknown)
+	assert.NotEmpty(t, runOf(quickRead, stuck).Excuse(outage(Expectation)))
+	assert.Empty(t, runOf(stuck).Excuse(outage(Expectation)))
+
 	for _, inVain := range []history.Op{
 		refused(history.Write, "n2", 21*s),
 		request(history.Write, "n2", 20*s, 31*s, history.OK),

@@ -111,16 +111,36 @@ const longWait = 500 * time.Millisecond
 // read send no write.
 func (r Run) idleClients(f Failure) string {
 	waitMin := min(longWait, (f.To-f.From)/2)
+	toHitNodes, hasWaited, othersServed := 0, false, false
+
 	for _, ops := range r.Keys {
 		for i := range ops {
 			op := &ops[i]
 			overlaps := op.Start < f.To && (op.End >= f.From || !op.Ended())
-			if overlaps && (op.Outcome != history.OK || op.End-op.Start >= waitMin) {
+			if !overlaps {
+				continue
+			}
+
+			isSlow := op.End-op.Start >= waitMin || !op.Ended()
+			isHit := r.isHit(op.Node, op.Start) || r.isHit(op.Node, op.End)
+			switch {
+			case op.Outcome == history.OK && !isSlow:
+				othersServed = othersServed || !isHit && op.Start > f.From && op.End < f.To
+			case !isHit:
 				return ""
+			default:
+				toHitNodes++
+				hasWaited = hasWaited || isSlow
 			}
 		}
 	}
-	return fmt.Sprintf("no client tried to write between %s and %s", formatTime(f.From), formatTime(f.To))
+
+	// At a low rate, a few requests go to a node under a fault by chance. If many do, or the clients are stuck there, it is the
+	// store that has sent them there.
+	if toHitNodes >= ampleWritesPerNode || hasWaited && !othersServed {
+		return ""
+	}
+	return fmt.Sprintf("no client tried to write at a healthy node between %s and %s", formatTime(f.From), formatTime(f.To))
 }
 
 // stall says so if Senkei itself stood still for most of the interval, as on a laptop that slept.
