@@ -239,3 +239,18 @@ func TestThePromiseIsNotTestedOnNodesThatRestartEmpty(t *testing.T) {
 	_, err = Plan(test, nemesis.Kinds(), nil)
 	require.ErrorContains(t, err, "without its data")
 }
+
+func TestWithoutAReportedLeaderTheFirstWritesEndNoFault(t *testing.T) {
+	test := Test{
+		Profile: nemesis.AvailabilityScene, MajorityServes: true, Nodes: newFake().Nodes(), Clients: 6, Time: Duration(time.Minute),
+	}
+
+	firstEvent := func(offers cluster.Offers) nemesis.Event {
+		schedule, err := Plan(test, nemesis.Kinds(), offers)
+		require.NoError(t, err)
+		return schedule[1].EndsAfter[0]
+	}
+
+	require.Equal(t, nemesis.Takeover, firstEvent(nil))
+	require.Equal(t, nemesis.Event("2s"), firstEvent(cluster.Offer(cluster.CanKill, cluster.CanInspect)))
+}

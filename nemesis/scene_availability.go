@@ -53,6 +53,9 @@ func leaveBareMajority(d *Draws, startDelay Event, firstStep int) Schedule {
 	}
 }
 
+// noticeTime is how long a store may go on as if its dead nodes were alive.
+const noticeTime = 2 * time.Second
+
 // killUntilOthersServe returns a step that keeps a minority down until the majority has accepted a write. A store that
 // cannot do so is often cured by the minority's return, so only an expectation during the outage shows the bug.
 func (d *Draws) killUntilOthersServe(minority Spec, after Event) Step {
@@ -63,6 +66,12 @@ func (d *Draws) killUntilOthersServe(minority Spec, after Event) Step {
 	if d.promisedFailover > 0 {
 		s.For = d.promisedFailover + d.drawFailoverHold()
 		s.Expect = Expectations{{ExpectRecovery, d.promisedFailover.String()}}
+
+		// If the store reports no leader, nothing shows the election. Its writes count once it has had time to notice the fault.
+		if !d.seesFollowers {
+			s.EndsAfter = slices.Insert(s.EndsAfter, 0, Event(noticeTime.String()))
+			s.For += noticeTime
+		}
 
 		// The store is blamed only for writes that came late. Clients whose earlier writes were lost in the election must
 		// have the time to give up on them, and to send others.
