@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"time"
 
 	"senkei/history"
@@ -11,9 +12,23 @@ type successes struct {
 	writeEnd     time.Duration                    // of the latest acknowledged write
 	storedValues int64                            // counts all acknowledged writes that carried a value
 	byNode       map[history.NodeID]time.Duration // when each node's latest success began
+	firstDelete  time.Duration                    // when the first acknowledged delete ended
+
+	// balances holds, for each element of a queue, its acknowledged enqueues less its deliveries, unless that is 0.
+	balances map[element]int
+	// mayHaveTaken is set once a dequeue or a drain has had an unknown outcome.
+	mayHaveTaken bool
+}
+
+type element struct {
+	key   string
+	value history.Value
 }
 
 func (s *successes) add(op history.Op) {
+	if op.Outcome == history.Unknown && (op.In.F == history.Dequeue || op.In.F == history.Drain) {
+		s.mayHaveTaken = true
+	}
 	if op.In.F == history.Follow || op.Outcome != history.OK { // a follow may not have reached the node
 		return
 	}
@@ -25,6 +40,34 @@ func (s *successes) add(op history.Op) {
 			s.storedValues++
 		}
 	}
+
+	switch op.In.F {
+	case history.Delete:
+		s.firstDelete = cmp.Or(s.firstDelete, op.End)
+	case history.Enqueue:
+		s.addBalance(element{op.In.Key, op.In.Value}, 1)
+	case history.Dequeue:
+		s.addBalance(element{op.In.Key, op.Out.Value}, -1)
+	case history.Drain:
+		for value := range op.Out.Value.Elements() {
+			s.addBalance(element{op.In.Key, value}, -1)
+		}
+	}
+}
+
+func (s *successes) addBalance(e element, change int) {
+	s.balances[e] += change
+	if s.balances[e] == 0 || e.value == history.Absent {
+		delete(s.balances, e)
+	}
+}
+
+// undelivered counts the acknowledged elements that no client has got.
+func (s *successes) undelivered() (count int) {
+	for _, balance := range s.balances {
+		count += max(0, balance)
+	}
+	return count
 }
 
 func (s *successes) anySince(t time.Duration) bool {

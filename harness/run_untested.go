@@ -43,12 +43,16 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 
 		Basics: r.situations.Basics(), Applied: r.injector.Applied(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),
 		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
+		FirstDelete: r.successes.firstDelete,
 	}
 	if !t.HasOnlyProgram() {
 		ended.Clients, ended.ClientsMin = t.Clients, t.clientsMin()
 		ended.UsesRegisters = p.Workload.Object == history.OnRegister
 	}
 
+	if r.successes.mayHaveTaken {
+		ended.Undelivered = r.successes.undelivered()
+	}
 	if r.deletes != nil && (len(r.deletes.tombstones) > 0 || !r.succeeded[history.Delete]) {
 		ended.DeleteObstacle = r.deletes.obstacle
 	}

@@ -33,7 +33,8 @@ var (
 	noDefect = defect{name: "none", workloads: workloads}
 
 	noDisk = defect{
-		name: "no-disk", breaksElecting: true, breaksFixed: true, workloads: dataWorkloads, hiddenBy: noRestart,
+		name: "no-disk", breaksElecting: true, breaksFixed: true, workloads: dataWorkloads,
+		hiddenBy: slices.Concat([]string{"lost-elements"}, noRestart),
 	}
 	followerReads = defect{
 		name: "follower-reads", breaksElecting: true, breaksFixed: true, workloads: readingWorkloads,
@@ -47,7 +48,10 @@ var (
 
 	// A fixed primary is never deposed, and has every write on its own disk.
 	leaderReads  = defect{name: "leader-reads", breaksElecting: true, workloads: readingWorkloads, hiddenBy: noRivalLeader}
-	commitsAlone = defect{name: "commits-alone", breaksElecting: true, workloads: dataWorkloads, hiddenBy: noRivalLeader}
+	commitsAlone = defect{
+		name: "commits-alone", breaksElecting: true, workloads: dataWorkloads,
+		hiddenBy: slices.Concat([]string{"lost-elements"}, noRivalLeader),
+	}
 
 	// These stores serve again when all nodes are back.
 	allMustAck      = defect{name: "all-must-ack", needsAllNodes: true, workloads: workloads}
@@ -64,10 +68,8 @@ var (
 		name: "deletes-ignored", breaksElecting: true, breaksFixed: true, workloads: []string{registers},
 		needsDeletes: true, hiddenBy: []string{"deletes"},
 	}
-
-	// Only a restart after a delete shows this. The first kill of all nodes may come too early.
 	deletedReturn = defect{
 		name: "deleted-return", breaksElecting: true, breaksFixed: true, workloads: []string{registers},
-		needsDeletes: true, hiddenBy: slices.Concat([]string{"deletes", "kill-all-after-conflict"}, noRestart),
+		needsDeletes: true, hiddenBy: slices.Concat([]string{"deletes"}, noRestart),
 	}
 )

@@ -48,6 +48,10 @@ type Run struct {
 	Situations []report.Situation
 	// DeleteObstacle quotes the answer that kept the default workload from testing deletes, if there was one.
 	DeleteObstacle string
+	// FirstDelete is when the first acknowledged delete ended, or 0.
+	FirstDelete time.Duration
+	// Undelivered counts the acknowledged elements of a queue that no client got.
+	Undelivered int
 }
 
 // Failover is the name of the omission of a failover.
@@ -79,8 +83,13 @@ func (r Run) List() (all []report.Omission) {
 	if lacksMajority && r.PromisesMajority {
 		add("bare-majority", `the promise "available"`, r.majorityRemedy())
 	}
-	if mayRestart && !r.restartedAll() {
+	switch {
+	case !mayRestart:
+	case !r.restartedAllSince(0):
 		add("restart", doubt+"restart of all nodes", r.sceneRemedy("kill-all-twice"))
+	case !r.restartedAllSince(r.FirstDelete) && r.DeleteObstacle == "":
+		add("restart", "restart after a delete", advise("All nodes restarted only before the first delete, "+
+			"so no deleted key could come back. `--workload delete` sends deletes from the start."))
 	}
 	if len(r.Faults.Nodes) > 1 && !r.had("partition", cluster.CanCutLinks) {
 		add("partitions", doubt+"partitions", r.sceneRemedy("isolate-leader-reads"))
@@ -109,6 +118,10 @@ func (r Run) List() (all []report.Omission) {
 	// The checks and the requests.
 	if r.Succeeded[history.CAS] && !r.Refusal {
 		add("refusals", "refusals of cas", r.refusalRemedy())
+	}
+	if r.Undelivered > 0 {
+		add("lost-elements", "the loss of "+textfmt.Count(r.Undelivered, "element"), advise("No client got them, but "+
+			"requests with an unknown outcome may have taken them. Fewer of those come with `--profile kill-all-twice`."))
 	}
 	if isReplicated && !r.ComparesReplicas {
 		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
@@ -150,8 +163,8 @@ func (r Run) had(kind string, can cluster.Capability) bool {
 	return slices.Contains(r.Applied.Kinds(), kind) || slices.Contains(r.Applied.Needs(), can)
 }
 
-// restartedAll reports whether all nodes were down at one time.
-func (r Run) restartedAll() bool {
+// restartedAllSince reports whether all nodes were down at one time, at or after the given one.
+func (r Run) restartedAllSince(since time.Duration) bool {
 	stops := slices.DeleteFunc(slices.Clone(r.Applied), func(s nemesis.Step) bool {
 		if restart, ok := s.Fault.(nemesis.Restart); ok {
 			return restart.Order == nemesis.Rolling && len(r.Nodes) > 1
@@ -166,7 +179,7 @@ func (r Run) restartedAll() bool {
 				up = slices.DeleteFunc(up, func(n history.NodeID) bool { return slices.Contains(s.Fault.Damage().Nodes, n) })
 			}
 		}
-		return len(up) == 0
+		return len(up) == 0 && last.At+last.For >= since
 	})
 }
 

@@ -61,6 +61,9 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		"no replicas":      {func(r *Run) { r.ComparesReplicas = false }, "replicas", "`replicas`"},
 		"failed conflicts": {func(r *Run) { r.Refusal, r.FailedCAS = false, true }, "refusals of cas", "`refused`"},
 		"unused deletes":   {func(r *Run) { r.Succeeded = nil }, "deletes", "--workload delete"},
+		"denied deletes":   {func(r *Run) { r.DeleteObstacle = "it ended with 403" }, "deletes", "403"},
+		"late deletes":     {func(r *Run) { r.FirstDelete = time.Minute }, "restart after a delete", "--workload delete"},
+		"taken elements":   {func(r *Run) { r.Undelivered = 2 }, "the loss of 2 elements", "unknown outcome"},
 		"slow scenes":      {func(r *Run) { r.Played = r.Played[:1] }, "1 of 2 scenes", "--time=3m"},
 	} {
 		r := wholeRun()
