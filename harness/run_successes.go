@@ -56,6 +56,10 @@ func (s *successes) add(op history.Op) {
 }
 
 func (s *successes) addBalance(e element, change int) {
+	if s.balances == nil {
+		s.balances = map[element]int{}
+	}
+
 	s.balances[e] += change
 	if s.balances[e] == 0 || e.value == history.Absent {
 		delete(s.balances, e)

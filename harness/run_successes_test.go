@@ -10,7 +10,7 @@ import (
 )
 
 func TestAnElementIsUndeliveredUntilAClientGetsIt(t *testing.T) {
-	s := successes{byNode: map[history.NodeID]time.Duration{}, balances: map[element]int{}}
+	s := successes{byNode: map[history.NodeID]time.Duration{}}
 	succeed := func(f history.Func, in, out history.Value) {
 		s.add(history.Op{In: history.Input{F: f, Key: "q", Value: in}, Out: history.Output{Value: out}, Outcome: history.OK})
 	}
