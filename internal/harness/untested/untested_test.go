@@ -137,14 +137,14 @@ func TestARestartOfAllNodesHasThemDownAtOnce(t *testing.T) {
 	r := wholeRun()
 	for order, want := range map[nemesis.Order]bool{nemesis.Together: true, nemesis.Rolling: false} {
 		r.Applied = nemesis.Schedule{{Fault: nemesis.Restart{Targets: nemesis.Targets{Names: r.Nodes}, Order: order}}}
-		require.Equal(t, want, r.restartedAll(), order)
+		require.Equal(t, want, r.restartedAllSince(0), order)
 	}
 	for at, want := range map[time.Duration]bool{time.Second: true, 3 * time.Second: false} {
 		r.Applied = nemesis.Schedule{
 			{For: 2 * time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: r.Nodes[:1]}}},
 			{At: at, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: r.Nodes[1:]}}},
 		}
-		require.Equal(t, want, r.restartedAll(), at)
+		require.Equal(t, want, r.restartedAllSince(0), at)
 	}
 }
 
