@@ -45,7 +45,7 @@ type deleteTrial struct {
 // newDeleteTrial returns nil unless a run of w sends deletes that its user did not ask for to a described store.
 func (t Test) newDeleteTrial(w workloads.Workload) *deleteTrial {
 	addsDeletes := w.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
-	if !addsDeletes || !t.isDescribed() || t.usesLoopVersion0() {
+	if !addsDeletes || !t.isDescribed() || t.loopVersion() == 0 {
 		return nil
 	}
 	return &deleteTrial{

@@ -17,7 +17,7 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 		Nodes: r.poller.nodes, ReportsLeader: r.poller.leaders,
 		HasReads: slices.ContainsFunc(w.Functions, history.Func.Looks), CanRepeat: cluster.RepeaterOf(r.cluster) != nil,
 	})
-	if r.test.usesLoopVersion0() {
+	if r.test.loopVersion() == 0 {
 		tracker.Wrote = history.Op.Changed
 	}
 

@@ -326,10 +326,17 @@ func (t Test) traits() traits.Runtime { return traits.Of(t.Runtime) }
 // have their own rules for liveness.
 func (t Test) mustRecover() bool { return !t.traits().OwnLivenessRule }
 
-// usesLoopVersion0 reports whether the run repeats a simulation from before [traits.LoopVersion] 1. The simulator of state
-// machines stays at version 0, because its plans record none.
-func (t Test) usesLoopVersion0() bool {
-	return t.traits().InProcess || t.traits().VirtualClock && t.LoopVersion == 0
+// loopVersion returns the [traits.LoopVersion] that the run follows. Only a simulation can repeat its course, so real nodes
+// always get the latest. The simulator of state machines stays at version 0, because its plans record none.
+func (t Test) loopVersion() int {
+	switch {
+	case t.traits().InProcess:
+		return 0
+	case t.traits().VirtualClock:
+		return t.LoopVersion
+	default:
+		return traits.LoopVersion
+	}
 }
 
 // followsStore reports whether the store sets the tempo of the run, and the clients adapt to the faults.

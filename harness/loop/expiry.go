@@ -89,7 +89,7 @@ func (lc *lifecycle) watchForTakeover(op history.Op) {
 		}
 
 		// A store may accept writes until it notices the fault, and none afterwards. That does not keep a promise.
-		needsNewUpdate := s.testsPromise() && !lc.service.isVersion0
+		needsNewUpdate := s.testsPromise() && lc.service.version >= 1
 		if needsNewUpdate && !isNewUpdate {
 			continue
 		}

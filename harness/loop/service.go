@@ -34,12 +34,12 @@ type service struct {
 	changes     int  // how many were acknowledged
 	noisy       bool // see Injector.SetNoisy
 	nodes       map[history.NodeID]nodeService
-	isVersion0  bool // see Injector.UseVersion0
+	version     int // see Injector.SetVersion
 }
 
 // wrote reports whether op counts as an acknowledged write.
 func (s *service) wrote(op history.Op) bool {
-	if s.isVersion0 {
+	if s.version == 0 {
 		return op.Changed()
 	}
 	return op.Wrote()

@@ -57,5 +57,7 @@ func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProces
 // LoopVersion is the harness.Test.LoopVersion of a new run. Raise it, and keep the former rule for lower values, whenever
 // the same answers of a store would lead to other requests or faults than before.
 //
-// Version 1 waits for real writes, leaves a held lock when a majority must serve, and stops deletes that do not work.
-const LoopVersion = 1
+//   - Version 1 waits for real writes, which must follow the election if a majority has to serve. It then also leaves a
+//     lock that is held. It stops deletes that do not work.
+//   - Version 2 leaves a queue whose dequeues have gone unanswered.
+const LoopVersion = 2
