@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -20,8 +22,11 @@ import (
 // This file keeps the HTTP stream of a lasting watch open from one follow operation to the next. The streams belong to
 // the system, because a client is replaced whenever one of its operations times out.
 
-// streamBacklog is how many messages of a stream may wait for the next operation, before the store has to wait.
+// streamBacklog is how many messages of a stream may wait for the next operation, before the store has to wait. If they
+// exceed maxResponseBytes, the stream ends instead, and a later operation resumes the watch.
 const streamBacklog = 1024
+
+var errStreamBacklog = errors.New("its messages came faster than they were read")
 
 // watchPool holds the lasting watches between their operations. It closes them with the last client.
 type watchPool struct {
@@ -172,6 +177,7 @@ type watchConn struct {
 
 	cancel   context.CancelFunc
 	messages chan json.RawMessage // nil until the stream is open; closed when its reader returns
+	waiting  atomic.Int64         // the bytes in messages
 	err      error                // why the stream ended; valid once messages is closed
 }
 
@@ -194,6 +200,7 @@ func (w *watchConn) send(ctx context.Context, r request) (response, error) {
 		if message == nil {
 			break
 		}
+		w.waiting.Add(-int64(len(message)))
 		doc, more, err := r.stream.parse(message)
 		if err != nil {
 			return response{}, err
@@ -250,17 +257,22 @@ func (w *watchConn) open(ctx context.Context, r request) (response, error) {
 		return readHTTPResponse(resp, nil)
 	}
 	w.messages = make(chan json.RawMessage, streamBacklog)
-	go w.read(resp.Body)
+	go w.read(resp.Body, &w.conn.socket.answer)
 	return streamResponse([]any{}), nil
 }
 
-func (w *watchConn) read(body io.Reader) {
+func (w *watchConn) read(body io.Reader, meter *answerMeter) {
 	defer close(w.messages)
 	limited := &io.LimitedReader{R: body}
 	for d := json.NewDecoder(limited); ; {
 		var message json.RawMessage
 		limited.N = maxResponseBytes / 2
 		if w.err = d.Decode(&message); w.err != nil {
+			return
+		}
+		meter.reset()
+		if w.waiting.Add(int64(len(message))) > maxResponseBytes {
+			w.err = errStreamBacklog
 			return
 		}
 		w.messages <- message

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -176,7 +175,8 @@ func (c *grpcConn) call(ctx context.Context, method string, headers [][2]string,
 	if err != nil {
 		return grpc.Reply{}, fmt.Errorf("%s: %w", method, err)
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
+	defer c.socket.answer.reset()
+	body, err := readBody(resp.Body)
 	if err != nil {
 		c.close()
 		return grpc.Reply{}, fmt.Errorf("%s: %w", method, err)

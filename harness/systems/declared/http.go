@@ -80,6 +80,7 @@ func (c *httpConn) send(ctx context.Context, r request) (response, error) {
 	if err != nil {
 		return response{}, requestError(req, err)
 	}
+	defer c.socket.answer.reset()
 	a, err := readHTTPResponse(resp, r.stream)
 	a.headers = resp.Header
 	_ = resp.Body.Close()
@@ -131,6 +132,9 @@ func (c *httpConn) roundTrip(req *http.Request) (*http.Response, error) {
 		}
 		return nil, c.socket.abandon(req.Context(), before, err)
 	}
+	if resp.Uncompressed { // the socket sees only the compressed bytes
+		resp.Body = meteredReader{resp.Body, &c.socket.answer}
+	}
 	return resp, nil
 }
 
@@ -144,16 +148,22 @@ func readHTTPResponse(resp *http.Response, stream *stream) (response, error) {
 		items, err := stream.read(resp.Body)
 		return streamResponse(items), err
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
+	body, err := readBody(resp.Body)
 	if err != nil {
 		return response{}, err
 	}
-	if len(body) > maxResponseBytes {
-		why := fmt.Sprintf("the answer is longer than %d bytes", maxResponseBytes)
-		return response{}, &unclearError{why: why, answer: truncate(string(body))}
-	}
 	doc, ambiguity := parseBody(body)
 	return response{status: resp.StatusCode, text: string(body), doc: doc, ambiguity: ambiguity}, nil
+}
+
+// readBody reads the body of a response. One of more than maxResponseBytes is an unclear answer.
+func readBody(r io.Reader) ([]byte, error) {
+	body, err := io.ReadAll(io.LimitReader(r, maxResponseBytes+1))
+	if err == nil && len(body) > maxResponseBytes {
+		why := fmt.Sprintf("the answer is longer than %d bytes", maxResponseBytes)
+		return nil, &unclearError{why: why, answer: truncate(string(body))}
+	}
+	return body, err
 }
 
 // usable reports whether the connection can take another request. Being open is not enough: after a GOAWAY frame, an

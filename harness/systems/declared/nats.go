@@ -41,6 +41,7 @@ func (c *natsConn) send(ctx context.Context, r request) (response, error) {
 		m.Header.Set(h[0], h[1])
 	}
 	defer context.AfterFunc(ctx, c.socket.hangUp)()
+	defer c.socket.answer.reset()
 	before := c.socket.written()
 	reply, err := c.conn.RequestMsgWithContext(ctx, m)
 	switch {

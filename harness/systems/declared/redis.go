@@ -47,7 +47,20 @@ func (r *respReader) next() (any, error) {
 	return r.value(0)
 }
 
+// respAside stands for a push message, or for the attributes of the next value.
+type respAside struct{}
+
+// value reads the next value, and skips the asides before it.
 func (r *respReader) value(depth int) (any, error) {
+	for {
+		v, err := r.item(depth)
+		if _, isAside := v.(respAside); !isAside {
+			return v, err
+		}
+	}
+}
+
+func (r *respReader) item(depth int) (any, error) {
 	line, err := r.line()
 	if err != nil {
 		return nil, err
@@ -73,7 +86,7 @@ func (r *respReader) value(depth int) (any, error) {
 	}
 	size, err := strconv.Atoi(rest)
 	if err != nil || size < -1 || size > r.remaining {
-		return nil, fmt.Errorf("%w: %q", errBadRESP, line)
+		return nil, fmt.Errorf("%w: %q", errBadRESP, truncate(line))
 	}
 	if size == -1 { // RESP2 null
 		return nil, nil
@@ -85,27 +98,30 @@ func (r *respReader) value(depth int) (any, error) {
 		return r.list(size, depth)
 	case '%':
 		return r.mapping(size, depth)
-	case '>', '|': // skip a push message, or the attributes of the next reply
+	case '>', '|':
 		if kind == '|' {
 			size *= 2
 		}
 		if _, err := r.list(size, depth); err != nil {
 			return nil, err
 		}
-		return r.value(depth)
+		return respAside{}, nil
 	default:
-		return nil, fmt.Errorf("%w: %q", errBadRESP, line)
+		return nil, fmt.Errorf("%w: %q", errBadRESP, truncate(line))
 	}
 }
 
 // bulk reads a bulk string, bulk error or verbatim string of size bytes.
 func (r *respReader) bulk(kind byte, size int) (any, error) {
 	r.remaining -= size
-	b := make([]byte, size+len("\r\n"))
-	if _, err := io.ReadFull(r.from, b); err != nil {
+	var b strings.Builder // it grows with the bytes that arrive, whatever size was announced
+	if n, err := io.CopyN(&b, r.from, int64(size+len("\r\n"))); err != nil {
+		if n > 0 && errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
 		return nil, err
 	}
-	message := string(b[:size])
+	message := b.String()[:size]
 	switch kind {
 	case '!':
 		return redisError(message), nil
@@ -268,6 +284,7 @@ func readReplies(conn net.Conn, to chan<- redisReply, dropped <-chan struct{}) {
 func (c *redisConn) exchange(ctx context.Context, words []string) (any, error) {
 	conn := c.conn
 	defer context.AfterFunc(ctx, conn.hangUp)()
+	defer conn.answer.reset()
 	before := conn.written()
 	_, err := conn.Write([]byte(respCommand(words)))
 	if err == nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"sync"
+
+	"senkei/internal/harness/openfiles"
 )
 
 // This file holds the TCP connection under the HTTP, gRPC, Redis, NATS and SQL clients. The connection tracks
@@ -26,12 +28,15 @@ type socket struct {
 
 	mu    sync.Mutex // held during each write
 	count int64
+
+	answer answerMeter // the owner resets it after each answer
 }
 
 func dialSocket(ctx context.Context, address string) (*socket, error) {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
+		openfiles.Note(err)
 		return nil, err
 	}
 	return &socket{Conn: conn}, nil
@@ -43,6 +48,13 @@ func (s *socket) Write(p []byte) (int, error) {
 	n, err := s.Conn.Write(p)
 	s.count += int64(n)
 	return n, err
+}
+
+func (s *socket) Read(p []byte) (int, error) { return s.answer.read(s.Conn, p) }
+
+func (s *socket) Close() error {
+	s.answer.close()
+	return s.Conn.Close()
 }
 
 // written returns the number of bytes written so far.
@@ -59,7 +71,9 @@ func (s *socket) hangUp() { _ = s.Close() }
 // request was never sent, and the returned error wraps cluster.ErrNoEffect.
 func (s *socket) abandon(ctx context.Context, before int64, err error) error {
 	s.hangUp() // close first, so that no library goroutine can send the request after the byte count is read
-	if ctx.Err() != nil {
+	if why := s.answer.cutOff.Load(); why != nil {
+		err = why
+	} else if ctx.Err() != nil {
 		err = ctx.Err()
 	}
 	if s.written() == before {

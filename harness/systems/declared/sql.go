@@ -17,6 +17,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
@@ -72,12 +73,20 @@ func newSQLConn(protocol, address string, a credentials) *sqlConn {
 	c.Host = host
 	c.User, c.Password, c.Database = a.user, a.password, a.database
 	c.Fallbacks = nil
+	c.BuildFrontend = newPostgresFrontend
 	c.DialFunc = l.dial
 	_, l.err = fmt.Sscan(port, &c.Port)
 	if l.err == nil {
 		l.db = stdlib.OpenDB(*c)
 	}
 	return l
+}
+
+// newPostgresFrontend limits the size of a message, for which pgx allocates memory before any of it has arrived.
+func newPostgresFrontend(r io.Reader, w io.Writer) *pgproto3.Frontend {
+	frontend := pgproto3.NewFrontend(r, w)
+	frontend.SetMaxBodyLen(maxWireBytes)
+	return frontend
 }
 
 // connecting is a context key. sqlConn.connect sets it on the context that it passes to the driver.
@@ -157,10 +166,14 @@ func (c *sqlConn) roundTrip(ctx context.Context, send func(context.Context) erro
 		return response{}, markNoEffect(err)
 	}
 	s := c.socket
+	defer s.answer.reset()
 	before := s.written()
 	stop := context.AfterFunc(ctx, s.hangUp)
 	err := send(context.WithoutCancel(ctx))
 	hungUp := !stop()
+	if _, isLong := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); isLong {
+		err = errLongAnswer
+	}
 	message, fatal := serverError(err)
 	if err != nil && message == "" {
 		defer c.drop()

@@ -38,11 +38,15 @@ func (s *Stream) fill(scope any) (*stream, error) {
 // holds a list of items. Reading stops once an item matches s.until. Any items that follow it in the same
 // message are still included.
 func (s *stream) read(from io.Reader) ([]any, error) {
-	d := json.NewDecoder(io.LimitReader(from, maxResponseBytes))
+	limited := &io.LimitedReader{R: from, N: maxResponseBytes}
+	d := json.NewDecoder(limited)
 	all := []any{}
 	for {
 		var message json.RawMessage
-		if err := d.Decode(&message); err != nil {
+		switch err := d.Decode(&message); {
+		case err != nil && limited.N == 0:
+			return nil, errLongAnswer
+		case err != nil:
 			return nil, fmt.Errorf("the stream ended after %d items: %w", len(all), err)
 		}
 		_, items, err := s.parse(message)
