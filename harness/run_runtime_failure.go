@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/harness/openfiles"
 	"senkei/internal/harness/traits"
 )
 
@@ -13,11 +14,27 @@ import (
 // containers. The nodes may have seemed silent only for that reason.
 var ErrRuntimeFailed = errors.New("a part of Senkei failed, which says nothing about the store")
 
-// runtimeWatcher is a loop.Task that ends the run when its runtime fails.
-type runtimeWatcher struct{ runtime traits.FailureReporter }
+// runtimeWatcher is a loop.Task that ends the run when its runtime fails, or Senkei runs out of files.
+type runtimeWatcher struct {
+	runtime    traits.FailureReporter // nil if it has no parts that can fail
+	checkFiles func() error
+}
+
+func newRuntimeWatcher(c cluster.Cluster) runtimeWatcher {
+	runtime, _ := cluster.As[traits.FailureReporter](c)
+	return runtimeWatcher{runtime, openfiles.Watch()}
+}
+
+// failure returns the cause of such a failure, or nil. A lack of files comes first, because it breaks other parts.
+func (w runtimeWatcher) failure() error {
+	if err := w.checkFiles(); err != nil || w.runtime == nil {
+		return err
+	}
+	return w.runtime.RuntimeFailure()
+}
 
 func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
-	if w.runtime.RuntimeFailure() != nil {
+	if w.failure() != nil {
 		return 0, ErrRuntimeFailed
 	}
 	return now + inspectInterval, nil
@@ -26,11 +43,7 @@ func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
 // recordRuntimeFailure sets Test.RuntimeFailure after the cluster's release. It takes the error with which the phases
 // ended, and returns that of the run.
 func (r *run) recordRuntimeFailure(phasesErr error) error {
-	runtime, err := cluster.As[traits.FailureReporter](r.cluster)
-	if err != nil {
-		return phasesErr
-	}
-	cause := runtime.RuntimeFailure()
+	cause := r.runtime.failure()
 	if cause == nil {
 		return phasesErr
 	}

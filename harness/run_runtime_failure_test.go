@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"errors"
+	"syscall"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/openfiles"
 	"senkei/workloads"
 )
 
@@ -43,4 +45,20 @@ func TestARuntimeFailureEndsTheRunWithoutBlamingTheStore(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "unknown", r.Verdict)
 	require.Contains(t, r.Reason, "the relay has stopped")
+}
+
+// The test must not run in parallel, because a shortage concerns all runs of the process.
+func TestALackOfFilesEndsTheRunWithoutBlamingTheStore(t *testing.T) {
+	f, w := newFake(), workloads.Register()
+	test := Test{Name: "short", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 50, Time: Duration(time.Minute)}
+	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
+	require.NoError(t, err)
+
+	runOut := func(Snapshot) { openfiles.Note(syscall.EMFILE) }
+	require.ErrorIs(t, Run(t.Context(), test, Parts{Runtime: f, Workload: w, Progress: runOut}, dir), ErrRuntimeFailed)
+
+	r, err := Judge(t.Context(), dir, w, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	require.Equal(t, "unknown", r.Verdict)
+	require.Contains(t, r.Reason, "ulimit -n")
 }

@@ -89,7 +89,9 @@ func serveDial(ctx context.Context, near net.Conn) {
 
 	// A failure to report the outcome means that the session has ended, which the near end notices by itself.
 	dialer := net.Dialer{Timeout: dialTimeout}
-	far, err := dialer.DialContext(ctx, "tcp", strings.TrimSpace(to))
+	far, err := duplex.Dial(ctx, func(ctx context.Context) (net.Conn, error) {
+		return dialer.DialContext(ctx, "tcp", strings.TrimSpace(to))
+	})
 	switch {
 	case err == nil:
 		_, _ = near.Write([]byte{dialConnected})

@@ -95,6 +95,22 @@ func TestArrivalRateHoldsDuringPause(t *testing.T) {
 	require.True(t, l.Exhausted())
 }
 
+func TestClientsShareTheLimitOnConnections(t *testing.T) {
+	o := workloads.Options{Clients: 10, Nodes: 1, Keys: 2, OpsPerKey: 100, Rate: 500}
+	l := New(&pausedCluster{}, memoryRecorder{builder: history.NewBuilder()}, rand.New(rand.NewPCG(1, 0)))
+	l.Enlist(o.Clients, 0, []history.NodeID{"n1"})
+	l.Overlap(10_000)
+	l.LimitConnections(30)
+	l.Issue(workloads.Register().Phases(o).Main)
+
+	require.NoError(t, l.Run(t.Context(), 2*time.Second, func() bool { return false }))
+	require.Equal(t, []int{3, 3, 3, 3, 3, 3, 3, 3, 3, 3}, l.clients.openBy)
+
+	before := l.Counts().OK
+	require.NoError(t, l.Run(t.Context(), 5*time.Second, func() bool { return false }))
+	require.Greater(t, l.Counts().OK, before+250, "the clients go on after the pause")
+}
+
 func TestRefusedProcessIsReusedLast(t *testing.T) {
 	c := newClients(1, 0, []history.NodeID{"n1"})
 	c.overlap = 10

@@ -26,6 +26,8 @@ type clients struct {
 	last    []history.Process   // by slot: the highest process number so far
 	idle    [][]history.Process // by slot: processes available for reuse; the last is used first
 	overlap int                 // the limit on open operations; 0 means one per slot
+	share   int                 // the limit on the open operations of one slot; 0 means none
+	openBy  []int               // by slot: the number of operations in flight
 	// prefersNew is set once the idle processes are suspected of having expired; see [clients.addProcesses].
 	prefersNew bool
 
@@ -37,7 +39,7 @@ type clients struct {
 // newClients creates n clients. Client i connects to nodes[i mod len(nodes)]. In the history, it uses the
 // process numbers first+i, first+i+n, first+i+2n, and so on.
 func newClients(n int, first history.Process, nodes []history.NodeID) clients {
-	c := clients{first: first, idle: make([][]history.Process, n)}
+	c := clients{first: first, idle: make([][]history.Process, n), openBy: make([]int, n)}
 	for slot := range n {
 		p := first + history.Process(slot)
 		c.bySlot = append(c.bySlot, workloads.Client{Slot: slot, Process: p, Node: nodes[slot%len(nodes)]})
@@ -64,10 +66,11 @@ func (c *clients) find(slot int) (int, bool) {
 // startOperation records that the client at index slot has started an operation.
 func (c *clients) startOperation(slot int) {
 	c.open++
+	c.openBy[slot]++
 	i, free := c.find(slot)
 	switch {
 	case !free:
-	case c.overlap == 0: // the client is busy until the operation ends
+	case c.overlap == 0, c.openBy[slot] == c.share: // the client is busy until an operation ends
 		c.free = slices.Delete(c.free, i, i+1)
 	default:
 		// The client does not wait for replies, so it stays free. But it needs another process number for its
@@ -114,6 +117,7 @@ func (c *clients) addProcesses() {
 func (c *clients) finishOperation(p history.Process, outcome history.Outcome) (slot int, canReuse bool) {
 	c.open--
 	slot = int(p-c.first) % len(c.bySlot)
+	c.openBy[slot]--
 	switch {
 	case c.moved != nil && p < c.moved[slot]: // its session was with another node
 	case outcome == history.OK:

@@ -109,6 +109,11 @@ func (l *Loop) Overlap(most int) {
 	l.clients.overlap = most
 }
 
+// LimitConnections limits the open operations of the current clients to "most", or to one each if that is more. The
+// clients get equal shares, so those of a node that hangs do not hold up the others. Since a client keeps a connection for
+// each of its processes, this also bounds the idle connections.
+func (l *Loop) LimitConnections(most int) { l.clients.share = max(1, most/len(l.clients.bySlot)) }
+
 // StartClients tells the loop that clients are slow to start, as an external client program is, and how to start
 // one. Pass nil if clients start instantly. The initial clients must already be running.
 //

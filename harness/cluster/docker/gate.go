@@ -10,6 +10,7 @@ import (
 
 	"senkei/internal/harness/duplex"
 	"senkei/internal/harness/loopback"
+	"senkei/internal/harness/openfiles"
 )
 
 // A gate is the address on 127.0.0.1 at which clients reach one port of a node. It forwards connections to the node,
@@ -81,7 +82,7 @@ func (g *gate) listen() error {
 func (g *gate) acceptLoop(listener net.Listener) {
 	defer g.shut(listener)
 	for {
-		client, err := listener.Accept()
+		client, err := openfiles.Admit(listener.Accept())
 		if err != nil {
 			return
 		}
@@ -96,7 +97,7 @@ func (g *gate) forward(listener net.Listener, client net.Conn) {
 	g.used = true
 	g.mu.Unlock()
 
-	server, err := g.dial(g.ctx)
+	server, err := duplex.Dial(g.ctx, g.dial)
 	switch {
 	case err == nil:
 		duplex.Join(g.ctx, client, server)

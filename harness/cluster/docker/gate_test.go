@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	"senkei/harness/agent"
 	"senkei/internal/harness/loopback"
+	"senkei/internal/harness/openfiles"
 )
 
 // gatedServer is a server behind a gate. It reads each connection to its end, and then sends the same bytes back.
@@ -136,6 +138,33 @@ func TestAGateDeliversRequestsToAPausedNodeLater(t *testing.T) {
 		s.serve()
 		require.Equal(t, "first", answerOn(first))
 		require.Equal(t, "second", answerOn(second))
+	})
+}
+
+func TestAGateLetsGoOfANodeThatNeverCloses(t *testing.T) {
+	onBothRoutes(t, func(t *testing.T, s *gatedServer) {
+		s.listen()
+		oldest := s.send("oldest")
+		server, err := s.listener.Accept()
+		require.NoError(t, err)
+		defer server.Close()
+		require.Equal(t, "oldest", answerOn(server))
+
+		// The order in which the connections stall is not certain, so there are a few to spare.
+		for range openfiles.StalledMax() + 10 {
+			require.NoError(t, s.send("abandoned").Close())
+			server, err := s.listener.Accept()
+			require.NoError(t, err)
+			defer server.Close()
+			require.Equal(t, "abandoned", answerOn(server))
+		}
+		require.NoError(t, oldest.SetReadDeadline(time.Now().Add(time.Minute)))
+		_, err = io.ReadAll(oldest)
+		require.NotErrorIs(t, err, os.ErrDeadlineExceeded)
+
+		late := s.send("late")
+		s.serve()
+		require.Equal(t, "late", answerOn(late))
 	})
 }
 

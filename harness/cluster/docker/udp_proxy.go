@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"senkei/internal/harness/loopback"
+	"senkei/internal/harness/openfiles"
 )
 
 // A udpProxy carries datagrams between the clients and the nodes. A description does not say which protocol a port
@@ -51,8 +52,6 @@ type udpSession struct {
 
 const (
 	maxDatagramBytes = 1 << 16
-	// maxUDPSessions bounds the sessions. A client may open a socket for each request, and nothing shows its closing.
-	maxUDPSessions = 1024
 	// udpAnswerTime is how long a session that awaits an answer has priority over those that got theirs.
 	udpAnswerTime = 10 * time.Second
 )
@@ -138,9 +137,10 @@ func (u *udpProxy) sessionOf(client netip.AddrPort) (*net.UDPConn, error) {
 	return session.conn, nil
 }
 
-// evictIfFull makes room for one more session. u.mu must be held.
+// evictIfFull makes room for one more session. A client may open a socket for each request, and nothing shows its
+// closing. u.mu must be held.
 func (u *udpProxy) evictIfFull() {
-	if len(u.sessions) < maxUDPSessions {
+	if len(u.sessions) < openfiles.UDPSessionsMax() {
 		return
 	}
 

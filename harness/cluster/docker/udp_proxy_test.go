@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/internal/harness/loopback"
+	"senkei/internal/harness/openfiles"
 )
 
 var udpTestHost = netip.MustParseAddr("127.0.0.1")
@@ -111,14 +112,14 @@ func TestAUDPSessionThatAwaitsAnAnswerIsEvictedLast(t *testing.T) {
 
 	answered := &udpSession{conn: newUDPSocket(t).conn}
 	u.mu.Lock()
-	for port := range uint16(maxUDPSessions - 1) {
+	for port := range uint16(openfiles.UDPSessionsMax() - 1) {
 		u.sessions[netip.AddrPortFrom(udpTestHost, port)] = answered
 	}
 	u.mu.Unlock()
 
 	_, err := u.sessionOf(newUDPSocket(t).address())
 	require.NoError(t, err)
-	require.Len(t, u.sessions, maxUDPSessions)
+	require.Len(t, u.sessions, openfiles.UDPSessionsMax())
 
 	server.send("at last", session)
 	waiting.expect("at last")

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/internal/harness/openfiles"
 	"senkei/internal/harness/traits"
 )
 
@@ -154,6 +155,7 @@ func (s *Shell) Act(a *cluster.Action) {
 
 // complete queues a completion. After Close, the completion may be dropped.
 func (s *Shell) complete(e queuedCompletion) {
+	openfiles.Note(e.Err)
 	select {
 	case s.completions <- e:
 	case <-s.ctx.Done():

@@ -11,6 +11,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/harness/duplex"
 )
 
 // This file implements network cuts between local nodes. It uses two terms:
@@ -72,6 +73,8 @@ type relay struct {
 	dst   *net.TCPConn // nil if pair.server is nil
 	link  *link
 	queue *delayQueue // data read from src and not yet written to dst
+
+	isWhole atomic.Bool // the whole stream and its end have been written to dst
 
 	mu   sync.Mutex // held while writing to dst
 	drop bool       // the link is cut, so data is discarded
@@ -256,6 +259,7 @@ func (r *relay) forward(b []byte) error {
 		r.lost = true
 		return nil
 	}
+	defer duplex.MayStall(r.pair.reset)()
 	_, err := r.dst.Write(b)
 	interrupted := errors.Is(err, os.ErrDeadlineExceeded) // by relay.stop, which is waiting for r.mu
 	if interrupted || err != nil && r.pair.silent.Load() {
@@ -275,9 +279,20 @@ func (r *relay) forwardEnd(err error) {
 		r.lost = true
 	case r.pair.aborted.Load():
 	case err == io.EOF:
+		r.isWhole.Store(true)
 		_ = r.dst.CloseWrite()
 	default:
 		r.pair.reset()
+	}
+}
+
+// hangUp closes the socket to the receiver. A whole stream can still be read, as by a node that is paused. Any other ends
+// with a reset.
+func (r *relay) hangUp() {
+	if r.isWhole.Load() {
+		_ = r.dst.Close()
+	} else {
+		abort(r.dst)
 	}
 }
 

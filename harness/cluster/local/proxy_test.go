@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"senkei/internal/harness/openfiles"
 )
 
 // rig is a proxy whose dialling and listening ends are both driven by the test.
@@ -125,12 +127,18 @@ func (r *rig) unreadBytes(conn *net.TCPConn) int {
 // expectNoRelays requires that the links keep no relay of a closed connection.
 func (r *rig) expectNoRelays() {
 	r.t.Helper()
-	require.Eventually(r.t, func() bool { return len(r.proxy.slots) == 1 }, time.Minute, time.Millisecond,
-		"only the slot of the next connection is taken")
-	for _, g := range []*link{r.forward, r.backward} {
-		g.mu.Lock()
-		require.Empty(r.t, g.relays)
-		g.mu.Unlock()
+	r.awaitRelays(0)
+}
+
+// awaitRelays waits until neither link has more than the given number of relays.
+func (r *rig) awaitRelays(most int) {
+	r.t.Helper()
+	for _, l := range []*link{r.forward, r.backward} {
+		require.Eventually(r.t, func() bool {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			return len(l.relays) <= most
+		}, time.Minute, time.Millisecond)
 	}
 }
 
@@ -322,4 +330,16 @@ func TestCloseEndsConnectionsInEveryState(t *testing.T) {
 	r.expectReset(idle)
 	r.expectReset(full)
 	r.expectReset(hole)
+}
+
+func TestAProxyLetsGoOfAPeerThatNeverCloses(t *testing.T) {
+	r := newRig(t)
+	client, server := r.connect()
+	for range openfiles.StalledMax() + 10 {
+		abandoned, _ := r.connect()
+		require.NoError(t, abandoned.Close())
+	}
+
+	r.awaitRelays(openfiles.StalledMax() + 1)
+	r.expectDelivery(client, server)
 }

@@ -82,8 +82,7 @@ func truncate(message string) string {
 type tcpProbe string
 
 func (p tcpProbe) send(ctx context.Context, _ request) (response, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", string(p))
+	conn, err := dialSocket(ctx, string(p))
 	if err != nil {
 		return response{}, markDialError(err)
 	}

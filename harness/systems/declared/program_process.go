@@ -15,6 +15,7 @@ import (
 	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
 	"senkei/internal/harness/assertions"
+	"senkei/internal/harness/openfiles"
 )
 
 // This file defines the process of a client program or a workload program, and implements it on this machine. A
@@ -74,6 +75,7 @@ func (s *System) launchProgram(c ProgramCommand, log *stderrLog) (runningProgram
 		start = startLocalProgram
 	}
 	process, err := start(c)
+	openfiles.Note(err)
 	if p, ok := process.(checkedProcess); ok && err == nil {
 		reporter.Follow(p.AssertionFile())
 	}
