@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/iotest"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/stretchr/testify/require"
@@ -160,6 +161,25 @@ func TestEndlessPushMessagesNeedNoStack(t *testing.T) {
 	reply, err := r.next()
 	require.NoError(t, err)
 	require.Equal(t, rawText("OK"), reply)
+}
+
+func TestOnlyAControlLineAnnouncesANATSMessage(t *testing.T) {
+	const long = "MSG k 1 99000000\r\n"
+	for stream, want := range map[string]error{
+		"PING\r\n" + long:                  errLongAnswer,
+		"MSG k 1 2\r\nab\r\nH" + long:      errLongAnswer,
+		"MSG k 1 19\r\n\n" + long + "\r\n": nil,
+	} {
+		near, far := net.Pipe()
+		go func() {
+			defer far.Close()
+			_, _ = io.WriteString(far, stream)
+		}()
+		s := &natsSocket{socket: &socket{Conn: near}}
+		_, err := io.ReadAll(iotest.OneByteReader(s))
+		require.Equal(t, want, err, "%q", stream)
+		require.NoError(t, s.Close())
+	}
 }
 
 func TestAWatchKeepsFewLongMessages(t *testing.T) {

@@ -1,9 +1,12 @@
 package declared
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -29,7 +32,45 @@ func (d *natsDialer) Dial(string, string) (net.Conn, error) {
 		return nil, errRedial
 	}
 	d.socket = nil
-	return s, nil
+	return &natsSocket{socket: s}, nil
+}
+
+// natsSocket cuts off a message that is announced as too long. The NATS library would allocate all of it at once.
+type natsSocket struct {
+	*socket
+	line    []byte // the control line so far
+	payload int    // the bytes of the current message that are still to come
+}
+
+func (s *natsSocket) Read(p []byte) (int, error) {
+	n, err := s.socket.Read(p)
+	for rest := p[:n]; len(rest) > 0; {
+		skipped := min(s.payload, len(rest))
+		s.payload -= skipped
+
+		part, next, isEnd := bytes.Cut(rest[skipped:], []byte("\n"))
+		s.line, rest = append(s.line, part...), next
+		if !isEnd {
+			break
+		}
+
+		s.payload, s.line = natsPayloadSize(string(s.line)), s.line[:0]
+		if s.payload > maxResponseBytes {
+			s.answer.cutOff.Store(errLongAnswer)
+			return 0, errLongAnswer
+		}
+	}
+	return n, err
+}
+
+// natsPayloadSize returns the size of the message that a control line announces, or 0.
+func natsPayloadSize(line string) int {
+	words := strings.Fields(line)
+	if len(words) == 0 || !strings.HasSuffix(strings.ToUpper(words[0]), "MSG") { // MSG, or HMSG with headers
+		return 0
+	}
+	size, _ := strconv.Atoi(words[len(words)-1]) // the library rejects anything else
+	return max(0, size)
 }
 
 func (c *natsConn) send(ctx context.Context, r request) (response, error) {

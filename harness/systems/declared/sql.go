@@ -85,7 +85,7 @@ func newSQLConn(protocol, address string, a credentials) *sqlConn {
 // newPostgresFrontend limits the size of a message, for which pgx allocates memory before any of it has arrived.
 func newPostgresFrontend(r io.Reader, w io.Writer) *pgproto3.Frontend {
 	frontend := pgproto3.NewFrontend(r, w)
-	frontend.SetMaxBodyLen(maxWireBytes)
+	frontend.SetMaxBodyLen(maxResponseBytes)
 	return frontend
 }
 
