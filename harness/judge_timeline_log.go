@@ -34,7 +34,7 @@ func markLogTimes(t Test, began time.Time, c cluster.Cluster, dir Dir) (stop fun
 			return
 		}
 		marker.Stop()
-		ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), logTimesTimeout)
 		defer cancel()
 		for _, n := range c.Nodes() { // after an error, the lines' own timestamps stand in
 			_ = timer.LogTimes(ctx, n, func(size int64, at time.Time) { marker.Mark(n, size, at.Sub(began)) })

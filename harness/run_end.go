@@ -165,7 +165,7 @@ func collectLogs(c cluster.Cluster, dir Dir) error {
 		return nil
 	}
 	// Use a fresh context, because the logs of an interrupted run are needed too.
-	ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), logCopyTimeout*time.Duration(len(c.Nodes())))
 	defer cancel()
 	for _, n := range c.Nodes() {
 		path := dir.files().NodeLog(n)

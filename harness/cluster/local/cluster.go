@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -35,6 +34,8 @@ type Cluster struct {
 	reserved []loopback.Port
 	proxies  []*proxy
 	watches  []*addressWatch // one for each node that listens on its own entry
+
+	stopTrimming func() // see trimLogs; nil until the nodes are prepared
 
 	closeOnce sync.Once
 	closeErr  error // result of the first Close or Detach
@@ -124,6 +125,9 @@ func (c *Cluster) remove() error {
 func (c *Cluster) releaseResources() {
 	if c.Shell != nil {
 		c.Shell.Close()
+	}
+	if c.stopTrimming != nil {
+		c.stopTrimming()
 	}
 	for _, l := range c.links {
 		l.flapper.replace(nil)
@@ -227,7 +231,7 @@ func (c *Cluster) Log(_ context.Context, n history.NodeID, w io.Writer) error {
 		return fmt.Errorf("log of %q: not a node of this cluster", n)
 	}
 	for _, p := range c.nodes[n].programs {
-		if err := copyFile(w, p.log); err != nil {
+		if err := p.copyLog(w); err != nil {
 			return err
 		}
 	}
@@ -237,14 +241,4 @@ func (c *Cluster) Log(_ context.Context, n history.NodeID, w io.Writer) error {
 // ReadFile reads a file directly, because the nodes share this machine's file system.
 func (*Cluster) ReadFile(ctx context.Context, n history.NodeID, path string, maxBytes int64) ([]byte, error) {
 	return live.HostFiles{}.ReadFile(ctx, n, path, maxBytes)
-}
-
-func copyFile(w io.Writer, path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	_, err = io.Copy(w, file)
-	return err
 }

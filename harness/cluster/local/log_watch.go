@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/internal/harness/nodelog"
 )
 
 // logPollInterval is how often a watch reads the end of a log file.
@@ -41,7 +42,11 @@ func (t *fileTail) copyNew(_ context.Context, w io.Writer) error {
 	if err != nil || info.Size() == t.offset {
 		return err
 	}
-	if info.Size() < t.offset { // the program has truncated its output
+	switch {
+	case info.Size() >= t.offset:
+	case info.Size() > nodelog.TrimmedFrom: // the log was trimmed, and what is left of it is old
+		t.offset = info.Size()
+	default: // the program has truncated its output
 		t.offset = 0
 	}
 

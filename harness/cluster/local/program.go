@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,8 @@ type program struct {
 	runDir    string // the run's directory, where its processes are recorded
 	secrets   *redact.Redactor
 	isolation *child.Isolation // nil unless Options.Isolation is set
+
+	logMu sync.Mutex // held while the log is trimmed or copied
 
 	upgraded bool                    // the next start runs the new version
 	current  *process                // nil before the first start
@@ -137,6 +140,24 @@ func (p *program) withName(what string) string {
 	return p.Name + " " + what
 }
 
+// copyLog writes the log to w, without what the program adds meanwhile.
+func (p *program) copyLog(w io.Writer) error {
+	p.logMu.Lock()
+	defer p.logMu.Unlock()
+	log, err := os.Open(p.log)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+
+	info, err := log.Stat()
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(w, io.LimitReader(log, info.Size()))
+	return err
+}
+
 // lastLines returns up to count lines from the last 32 KiB of the log, with secrets masked.
 func (p *program) lastLines(count int) string {
 	log, err := os.Open(p.log)
@@ -144,11 +165,12 @@ func (p *program) lastLines(count int) string {
 		return err.Error()
 	}
 	defer log.Close()
+	const tailBytes = 32 << 10
 	ellipsis := ""
-	if _, err := log.Seek(-32<<10, io.SeekEnd); err == nil { // fails if the log is shorter
+	if _, err := log.Seek(-tailBytes, io.SeekEnd); err == nil { // fails if the log is shorter
 		ellipsis = "…"
 	}
-	tail, err := io.ReadAll(log)
+	tail, err := io.ReadAll(io.LimitReader(log, tailBytes)) // the program may still be writing
 	if err != nil {
 		return err.Error()
 	}

@@ -45,6 +45,9 @@ type Interval struct{ Start, End time.Time }
 // the run.
 func parseTimestamp(line string, run Interval) (time.Time, bool) {
 	line = line[:min(len(line), 200)]
+	if strings.Count(line, ":") < 2 { // every format has a time of day, and the patterns are slow
+		return time.Time{}, false
+	}
 	for _, s := range timestampFormats {
 		text := s.pattern.FindString(line)
 		if text == "" {
@@ -92,8 +95,9 @@ func LastLines(dir rundir.Dir, nodes []history.NodeID) []string {
 	var all []string
 	for _, n := range nodes {
 		last := ""
-		_ = eachLine(dir, n, 0, func(line string) bool { // an unreadable log is skipped
-			last = cmp.Or(strings.TrimSpace(line), last)
+		_ = eachBlockOf(dir.NodeLog(n), 0, func(block string, _ int64) bool { // an unreadable log is skipped
+			block = strings.TrimSpace(block)
+			last = cmp.Or(strings.TrimSpace(block[strings.LastIndexByte(block, '\n')+1:]), last)
 			return true
 		})
 		if last != "" {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"regexp"
+	"strings"
 
 	"senkei/history"
 	"senkei/internal/harness/rundir"
@@ -36,23 +37,32 @@ var fatalHints = Phrases{"panic", "fatal error: ", "Assertion ", "REDIS BUG", "P
 func FindFatal(
 	dir rundir.Dir, n history.NodeID, from int64, allowed ...*regexp.Regexp,
 ) (description string, last int64, err error) {
-	return findLine(dir, n, from, func(line string) bool {
+	return findLine(dir, n, from, fatalHints, func(line string) bool {
 		return IsFatal(line) && !Patterns(allowed).match(line)
 	})
 }
 
-// findLine is like [FindFatal], for the first line that is wanted. A missing log has no lines.
+// findLine is like [FindFatal], for the first line that is wanted. Each such line must have one of the hints. A missing
+// log has no lines.
 func findLine(
-	dir rundir.Dir, n history.NodeID, from int64, wanted func(line string) bool,
+	dir rundir.Dir, n history.NodeID, from int64, hints Phrases, wanted func(line string) bool,
 ) (description string, last int64, err error) {
 	last, number := from, 0
-	err = eachLineAt(dir, n, from, func(text string, offset int64) bool {
+	search := func(text string, offset int64) bool {
 		number++
 		last = offset
 		if wanted(text) {
 			description = describeLine(dir, n, text, number)
 		}
 		return description == ""
+	}
+	err = eachBlockOf(dir.NodeLog(n), from, func(block string, offset int64) bool {
+		if !hints.In(block) { // only its last line matters, for resuming
+			skipped := strings.LastIndexByte(block[:len(block)-1], '\n') + 1
+			number += strings.Count(block[:skipped], "\n")
+			block, offset = block[skipped:], offset+int64(skipped)
+		}
+		return eachLineIn(block, offset, search)
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil

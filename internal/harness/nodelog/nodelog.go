@@ -6,6 +6,7 @@ package nodelog
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -48,6 +49,22 @@ func eachLineAt(dir rundir.Dir, n history.NodeID, from int64, do func(line strin
 }
 
 func eachLineOf(path string, from int64, do func(line string, offset int64) bool) error {
+	return eachBlockOf(path, from, func(block string, offset int64) bool { return eachLineIn(block, offset, do) })
+}
+
+// eachLineIn calls do with each line of a block that begins at the given offset. It reports false as soon as do does.
+func eachLineIn(block string, offset int64, do func(line string, offset int64) bool) bool {
+	for line := range strings.Lines(block) {
+		if !do(strings.TrimRight(line, "\r\n"), offset) {
+			return false
+		}
+		offset += int64(len(line))
+	}
+	return true
+}
+
+// eachBlockOf is [eachBlock] for the file at path, from an offset to its present end.
+func eachBlockOf(path string, from int64, do func(block string, offset int64) bool) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -58,20 +75,38 @@ func eachLineOf(path string, from int64, do func(line string, offset int64) bool
 		return err
 	}
 	size := max(0, info.Size()-from) // the node may still be writing
-	log := bufio.NewReaderSize(io.NewSectionReader(file, from, size), int(min(size+1, logLineBytesMax)))
-	offset := from
+	return eachBlock(io.NewSectionReader(file, from, size), from, int(min(size+1, logLineBytesMax)), do)
+}
+
+// eachBlock calls do with as many whole lines at a time as fit into blockBytes, until do returns false. Of a longer line, it
+// passes the beginning. offset is that of the first byte of log.
+//
+// A search can rule out a block far faster than each of its lines. A part of a block keeps all of it in memory.
+func eachBlock(log io.Reader, offset int64, blockBytes int, do func(block string, offset int64) bool) error {
+	buffered := bufio.NewReaderSize(log, blockBytes)
 	for startsLine := true; ; {
-		chunk, err := log.ReadSlice('\n')
-		if startsLine && len(chunk) > 0 && !do(strings.TrimRight(string(chunk), "\r\n"), offset) {
-			return nil
-		}
-		offset += int64(len(chunk))
-		startsLine = err == nil
+		block, err := buffered.Peek(buffered.Size())
+		isLast := errors.Is(err, io.EOF)
 		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
+		case err != nil && !isLast:
 			return err
+		case len(block) == 0:
+			return nil
 		}
+
+		lineEnd := bytes.LastIndexByte(block, '\n')
+		if !startsLine {
+			lineEnd = bytes.IndexByte(block, '\n')
+		}
+		if lineEnd >= 0 && !(isLast && startsLine) {
+			block = block[:lineEnd+1]
+		}
+		if startsLine && (!do(string(block), offset) || isLast) {
+			return nil
+		}
+
+		startsLine = lineEnd >= 0
+		offset += int64(len(block))
+		_, _ = buffered.Discard(len(block)) // they are in the buffer
 	}
 }

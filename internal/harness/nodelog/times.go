@@ -28,6 +28,8 @@ type mark struct {
 const (
 	markInterval  = 20 * time.Millisecond
 	marksBytesMax = 32 << 20
+	// stampedBytesMax is how far into a log its timestamps refine the marks. Parsing those of a flood would take minutes.
+	stampedBytesMax = 16 << 20
 )
 
 // Marker writes log-times.jsonl. It ignores errors, because the lines' own timestamps can stand in.
@@ -49,7 +51,7 @@ func StartMarker(dir rundir.Dir, now func() time.Duration) *Marker {
 			for _, file := range files {
 				name, isLog := strings.CutSuffix(file.Name(), ".log")
 				info, err := file.Info()
-				if isLog && err == nil && info.Size() > sizes[name] {
+				if isLog && err == nil && info.Size() != sizes[name] {
 					sizes[name] = info.Size()
 					m.Mark(history.NodeID(name), info.Size(), now())
 				}
@@ -139,9 +141,17 @@ func (l Logs) readMarks() map[history.NodeID][]mark {
 	all, _ := rundir.ReadFile(l.Dir.LogTimes(), rundir.DecodeLines[mark]) // earlier releases wrote none
 	marks := map[history.NodeID][]mark{}
 	for _, m := range all {
-		if filepath.IsLocal(string(m.Log)) {
-			marks[m.Log] = append(marks[m.Log], m)
+		if !filepath.IsLocal(string(m.Log)) {
+			continue
 		}
+
+		// If a log has shrunk, it was trimmed, and other lines have taken the place of those that were marked.
+		earlier := marks[m.Log]
+		if len(earlier) > 0 && m.Size < earlier[len(earlier)-1].Size {
+			kept := slices.IndexFunc(earlier, func(e mark) bool { return e.Size > min(m.Size, TrimmedFrom) })
+			earlier = append(earlier[:kept], mark{m.Log, min(m.Size, TrimmedFrom), earlier[kept].At})
+		}
+		marks[m.Log] = append(earlier, m)
 	}
 	sources := slices.Collect(maps.Keys(marks))
 	for _, n := range l.Nodes {
@@ -178,7 +188,11 @@ func (c *lineClock) advance(line string, offset int64) bool {
 		c.marks = c.marks[1:]
 		c.hasPassed = true
 	}
-	stamp, isStamped := parseTimestamp(line, c.Run)
+	var stamp time.Time
+	isStamped := false
+	if offset < stampedBytesMax || len(c.marks) == 0 {
+		stamp, isStamped = parseTimestamp(line, c.Run)
+	}
 	at := stamp.Sub(c.Began)
 	if len(c.marks) == 0 && !isStamped {
 		return c.known
