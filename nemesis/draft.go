@@ -120,6 +120,7 @@ type draft struct {
 	timed  bool // the timing has no mistake
 	broken bool // the step has a mistake
 
+	afterAsAt bool     // At was written as a plain time under "after"
 	endsFault bool     // it is a heal step or restart that has ended a fault
 	reworded  bool     // the targets are written in other words than Senkei's
 	remarks   []string // for the step's note; see [draft.remark]

@@ -18,9 +18,10 @@ func (d *draft) remark(text string) {
 	}
 }
 
-// notes returns a note for each step that has a remark or a borrowed word.
+// notes returns a note for each step that has a remark or a borrowed word, and for each that overtakes an earlier one.
 func (f *scheduleFile) notes() []string {
 	var notes []string
+	var order stepOrder
 	for _, d := range f.drafts {
 		choices := d.choices
 		if len(choices) == 0 {
@@ -38,6 +39,9 @@ func (f *scheduleFile) notes() []string {
 		if len(d.remarks) > 0 || slices.ContainsFunc(choices, (*draft).borrowsWords) {
 			reading := fmt.Sprintf("line %d is read as %s", d.line(), strings.Join(readings, " or "))
 			notes = append(notes, strings.Join(append([]string{reading}, d.remarks...), "; "))
+		}
+		if note := order.add(d); note != "" {
+			notes = append(notes, note)
 		}
 	}
 	return notes

@@ -165,6 +165,14 @@ func TestAFaultThatRepeatsWithoutEndIsRefusedHoweverOftenItRepeats(t *testing.T)
 	require.NoError(t, err)
 }
 
+func TestProposedTimesGoOnAfterAStepWithoutTimes(t *testing.T) {
+	const text = "[sleep: 5s, partition: leader, sleep: 5s, heal, sleep: 3s, kill: n2, sleep: 2s, restart: n2]"
+	_, err := minuteOnFiveNodes().ReadSchedule(strings.NewReader(text), nil)
+	for _, at := range []string{"5s", "10s", "13s", "15s"} {
+		require.ErrorContains(t, err, "give the next one `at: "+at+"`")
+	}
+}
+
 func TestTabsGetACorrection(t *testing.T) {
 	_, err := minuteOnFiveNodes().ReadSchedule(strings.NewReader("- at: 1s\n\tfault: kill\n"), nil)
 	require.ErrorContains(t, err, "indent with spaces")

@@ -121,8 +121,12 @@ func (d *draft) readStart() {
 		return
 	}
 	if pause, err := readLooseTime(f.text(), "s"); err == nil && pause >= 0 && !d.has("at") {
-		d.At = d.previousEnd() + pause
-		if d.previousEnd() > 0 {
+		d.At, d.afterAsAt = pause, true
+
+		// A heal step's "after" mostly means the fault's length. Counted from the run's start, it would shorten the fault
+		// without changing the order of the steps, and so without a note.
+		if d.heals && d.previousEnd() > 0 {
+			d.At += d.previousEnd()
 			d.reject(f, fmt.Errorf("write `at: %s` to count from the start of the run, or `at: %s` to count from the "+
 				"previous step", pause, d.At))
 		}
@@ -218,14 +222,15 @@ func (d *draft) drawTriggerEvent(fields yaml.MapSlice, i int) (Event, error) {
 	return readTriggerEvent(fields)
 }
 
-// previousEnd returns the end of the previous step, or its start if it has no duration.
+// previousEnd returns the end of the previous step, or its start if it has no duration. It passes over steps whose
+// times could not be read.
 func (d *draft) previousEnd() time.Duration {
-	if d.number == 1 {
-		return 0
+	for _, previous := range slices.Backward(d.file.drafts[:d.number-1]) {
+		if at, _ := previous.start(); at+previous.For > 0 || !previous.broken {
+			return at + previous.For
+		}
 	}
-	previous := d.file.drafts[d.number-2]
-	at, _ := previous.start()
-	return at + previous.For
+	return 0
 }
 
 // proposedStart returns the time that a correction proposes for a step without a start.
