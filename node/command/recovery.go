@@ -87,7 +87,7 @@ func printRecovery(w io.Writer, r server.Recovery) {
 	fmt.Fprintf(w, `
 Next:
   1. Stop all other nodes of the old cluster. A majority of them would go on serving the old data.
-  2. Start this node without --force-new-cluster, and with --peers %s=%s.
+  2. Start this node without --force-new-cluster, and with --peers %s=%s, or its new address.
   3. Add nodes with --join and new directories.
 `, id, r.Survivor.Addr)
 }

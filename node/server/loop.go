@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -208,25 +207,4 @@ func (s *Server) updatePeers() {
 		}
 	}
 	s.peers.SetPeers(addrs)
-}
-
-// warnOfOverrides logs where Config.PeerAddrs differs from the cluster's configuration. An operator may expect that an
-// edit of the one changes the other.
-func (s *Server) warnOfOverrides(c raft.Configuration) {
-	if len(c.Servers) == 0 {
-		return // the server has not joined yet
-	}
-
-	for _, id := range slices.Sorted(maps.Keys(s.cfg.PeerAddrs)) {
-		addr := s.cfg.PeerAddrs[id]
-		switch member, isMember := c.Find(id); {
-		case !isMember:
-			s.log.Warn("--peers names a node that is no member: drop the entry, or start that node with --join",
-				"peer", id)
-		case member.Addr != "" && member.Addr != addr:
-			s.log.Warn("--peers overrides a member's address: unless that is meant, "+
-				"correct --peers and restart this node, or move the member with POST /members",
-				"peer", id, "uses", addr, "instead-of", member.Addr)
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -144,4 +145,84 @@ func TestAddingANewMemberMovesNobody(t *testing.T) {
 	n := c.follower()
 	_, err := n.client(t, api.Options{Forward: true, Retries: 20}).AddNewMember(t.Context(), n.id, n.clients)
 	require.Equal(t, replica.AlreadyMember, api.CodeOf(err))
+}
+
+// startElsewhere starts a server at another peer address than its name.
+func (v *virtualCluster) startElsewhere(name raft.ID, disk *virtualDisk) virtualServer {
+	v.adjust = func(cfg *Config) {
+		require.NoError(v.t, cfg.Peers.Close())
+		cfg.Peers, cfg.PeerAdvertise = v.network.Listen("elsewhere"), "elsewhere"
+	}
+	defer func() { v.adjust = nil }()
+	return v.start(name, disk)
+}
+
+func TestTheOnlyMemberMovesAndThenGrows(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		old := v.startAll()[0]
+		require.Nil(t, old.put("before"))
+		require.NoError(t, old.stop())
+
+		moved := v.startElsewhere("n1", old.store)
+		advanceTime(time.Second)
+		require.Equal(t, []raft.Server{{ID: "n1", Addr: "elsewhere"}}, moved.is().Configuration.Servers)
+
+		joiner := v.start("n2", newVirtualDisk())
+		add := raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n2", Addr: "n2"}}
+		require.Nil(t, moved.Do(t.Context(), replica.Request{Change: &add}).Err)
+		advanceTime(3 * time.Second)
+		require.Equal(t, 2, moved.is().Configuration.Voters())
+		require.Nil(t, joiner.put("after"))
+		require.True(t, joiner.holds(t, "before"))
+	})
+}
+
+func TestTheOnlyMemberCanStopBeforeItHasMoved(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		old := v.startAll()[0]
+		require.NoError(t, old.stop())
+		require.NoError(t, v.startElsewhere("n1", old.store).stop())
+	})
+}
+
+func TestASoleFounderBeginsAtTheAddressThatItAdvertises(t *testing.T) {
+	runVirtual(t, 1, func(t *testing.T, v *virtualCluster) {
+		founder := v.startElsewhere("n1", newVirtualDisk())
+		advanceTime(3 * time.Second)
+
+		status := founder.is()
+		require.Equal(t, "elsewhere", status.Configuration.Servers[0].Addr)
+		require.True(t, isSoleFounder(&status))
+	})
+}
+
+func TestAMemberOfALargerClusterDoesNotMoveByItself(t *testing.T) {
+	for _, size := range []int{2, 3} {
+		runVirtual(t, size, func(t *testing.T, v *virtualCluster) {
+			all := v.startAll()
+			want := all[0].is().Configuration
+			require.NoError(t, all[0].stop())
+
+			all[0] = v.startElsewhere(all[0].is().ID, all[0].store)
+			advanceTime(10 * time.Second)
+			for _, s := range all {
+				require.Equal(t, want, s.is().Configuration)
+			}
+		})
+	}
+}
+
+func TestAServerWarnsOfAnotherNumberOfFounders(t *testing.T) {
+	for _, size := range []int{1, 3, 5} {
+		runVirtual(t, 3, func(t *testing.T, v *virtualCluster) {
+			old := v.start("n1", newVirtualDisk())
+			require.NoError(t, old.stop())
+
+			var log lines
+			v.names = []raft.ID{"n1", "n2", "n3", "n4", "n5"}[:size]
+			v.adjust = func(cfg *Config) { cfg.Log = log.logger() }
+			v.start("n1", old.store)
+			require.Equal(t, size != 3, strings.Contains(log.String(), "down -v"))
+		})
+	}
 }

@@ -125,6 +125,7 @@ func (s *Server) start() error {
 	s.disk = newDiskWriter(s.cfg.Storage, s.metrics)
 	s.trace = newTrace(s.cfg.Trace, s.log)
 	s.updatePeers()
+	s.warnOfOtherFounders(status)
 	s.warnOfOverrides(status.Configuration)
 	s.httpServer = api.NewServer(api.NewHandler(s,
 		api.HandlerOptions{Metrics: s.metrics.handler(), Token: s.cfg.Token, Version: s.cfg.Version}), s.log)
@@ -148,7 +149,14 @@ func (s *Server) load() (replica.Disk, error) {
 		}
 	}
 
-	founding := replica.Founding(s.cfg.Bootstrap)
+	// A sole founder begins at the address that it advertises. If it had to move there, it would no longer count as a
+	// founder, and would not believe that it was wiped; see isSoleFounder.
+	founders := s.cfg.Bootstrap
+	if s.mustMove(founders) {
+		founders = raft.NewConfiguration(s.advertised())
+	}
+
+	founding := replica.Founding(founders)
 	return founding, s.cfg.Storage.Bootstrap(founding)
 }
 
@@ -192,6 +200,7 @@ func (s *Server) Run(ctx context.Context) error {
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	var serving sync.WaitGroup
 	serving.Go(func() {
+		s.moveIfAlone(running) // first, because servers join through the client port
 		if err := s.httpServer.Serve(s.cfg.Clients); !errors.Is(err, http.ErrServerClosed) {
 			stop(fmt.Errorf("serve clients: %w", err))
 		}
