@@ -6,6 +6,7 @@ package runtimes
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ import (
 	"senkei/internal/run/usage"
 )
 
-// Auto is the default value of --runtime. It selects Docker if the daemon answers and can run the store's binaries, and
+// Auto is the default value of --runtime. It selects Docker if the daemon answers and can run the store's nodes, and
 // the local runtime otherwise.
 const Auto = "auto"
 
@@ -119,8 +120,11 @@ func Choose(ctx context.Context, s systems.System, name string) (chosen Runtime,
 	return all[i], why, nil
 }
 
-// checkRunsInContainers returns a short reason if a binary of s cannot run in a container.
+// checkRunsInContainers returns a short reason if the nodes of s cannot run in containers.
 func checkRunsInContainers(s systems.System) error {
+	if cluster.SharesLocalhost(s.Unconfigured("docker")) {
+		return errors.New("the nodes find each other at localhost")
+	}
 	for _, p := range s.BinariesInContainers() {
 		if err := docker.CheckRuns(p); err != nil {
 			return err
