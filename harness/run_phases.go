@@ -81,7 +81,8 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 // noteUnseenLeader says why the polls have shown no leader by the end of the main phase. That is a problem if it has
 // kept all planned faults from beginning.
 func (r *run) noteUnseenLeader(planned nemesis.Schedule) {
-	why := r.poller.explainUnseenLeader()
+	ownsDescription := strings.ContainsAny(r.test.System, `./\`) // a path, and not the name of a built-in store
+	why := r.poller.explainUnseenLeader(ownsDescription)
 	switch {
 	case why == "":
 	case len(planned) > 0 && len(r.injector.Attempted()) == 0:

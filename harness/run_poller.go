@@ -302,23 +302,30 @@ func (p *poller) namesUnknownLeader() bool {
 }
 
 // explainUnseenLeader says why no poll has shown a leader, if the latest poll shows that the polls are at fault and not
-// the election. Otherwise it returns "".
-func (p *poller) explainUnseenLeader() string {
+// the election. Otherwise it returns "". It advises changes to the description only if that is the user's own.
+func (p *poller) explainUnseenLeader(ownsDescription bool) string {
 	if !p.leaders || p.latestLeader() != "" {
 		return ""
 	}
 
 	for _, o := range p.previous {
-		if o.UnknownLeader != "" {
-			return fmt.Sprintf("%s calls its leader %q, which Senkei cannot match to a node. Let `leader` in the "+
-				"description read a node's name or address, or add `self` to it", o.Node, o.UnknownLeader)
+		if o.UnknownLeader == "" {
+			continue
 		}
+		advice := "Configure the servers to go by the names or addresses of their nodes, such as " + string(o.Node)
+		if ownsDescription {
+			advice = "Let `leader` in the description read a node's name or address, or add `self` to it"
+		}
+		return fmt.Sprintf("%s calls its leader %q, which Senkei cannot match to a node. %s", o.Node, o.UnknownLeader, advice)
 	}
 
 	for _, n := range withoutNodes(p.nodes, p.crashed) {
 		if timeout, ok := errors.AsType[net.Error](p.replies[n].lastErr); p.replies[n].failures > 0 && ok && timeout.Timeout() {
-			return fmt.Sprintf("the status polls of %s timed out after %v. Let `leader` in the description use a quicker "+
-				"request, or remove it", n, pollTimeout)
+			why := fmt.Sprintf("the status polls of %s timed out after %v", n, pollTimeout)
+			if ownsDescription {
+				why += ". Let `leader` in the description use a quicker request, or remove it"
+			}
+			return why
 		}
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -52,4 +53,10 @@ func TestAVerdictSaysWhyNoLeaderWasSeen(t *testing.T) {
 			require.NotContains(t, r.Reason, "did not agree")
 		}
 	}
+}
+
+func TestOnlyTheAuthorOfADescriptionIsToldToChangeIt(t *testing.T) {
+	p := &poller{leaders: true, previous: []expect.Observation{{Status: cluster.Status{Node: "n1", UnknownLeader: "a"}}}}
+	require.Contains(t, p.explainUnseenLeader(true), "add `self`")
+	require.NotContains(t, p.explainUnseenLeader(false), "description")
 }

@@ -121,6 +121,15 @@ func (s *System) queryLeader(ctx context.Context, at cluster.Node) (name any, st
 	if err != nil {
 		return nil, status, err
 	}
+
+	// NATS names its leader by server_name, which need not be the node's name. The answer comes from the leader, so
+	// only the greeting tells the name of the server that we asked.
+	if a.serverName != "" && !s.o.IgnoreServerNames {
+		s.mu.Lock()
+		s.names[a.serverName] = at.ID
+		s.mu.Unlock()
+	}
+
 	if a.ambiguity != nil {
 		return nil, status, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
 	}

@@ -1,6 +1,9 @@
 package declared
 
 import (
+	"bufio"
+	"fmt"
+	"net"
 	"strings"
 	"testing"
 
@@ -9,6 +12,7 @@ import (
 	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/testport"
 )
 
 const raftStatus = `leader: {http: GET /status, leader: leader, term: term, commit: log.commit, last: log.last, applied: log.applied, state: data}`
@@ -85,5 +89,43 @@ func TestAnOperationThatFindsNoLeaderHidesNothing(t *testing.T) {
 		_, err := invoke(t, New(d, Options{}), at, history.OnRegister, writeOfOne)
 		require.Equal(t, history.Failed, cluster.OutcomeOf(err), leader)
 		require.Equal(t, want, cluster.ErrorKindOf(err), leader)
+	}
+}
+
+// natsServer imitates a NATS server with the given name, which gives the same answer to every request.
+func natsServer(t *testing.T, name, answer string) string {
+	l, err := net.Listen("tcp", testport.Reserve(t))
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			_, _ = fmt.Fprintf(conn, `INFO {"server_name": %q, "max_payload": 1024, "headers": true}`+"\r\n", name)
+			for lines := bufio.NewScanner(conn); lines.Scan(); {
+				if lines.Text() == "PING" {
+					_, _ = fmt.Fprint(conn, "PONG\r\n")
+				} else if words := strings.Fields(lines.Text()); len(words) > 2 && strings.HasSuffix(words[0], "PUB") {
+					_, _ = fmt.Fprintf(conn, "MSG %s 1 %d\r\n%s\r\n", words[2], len(answer), answer)
+				}
+			}
+			_ = conn.Close()
+		}
+	}()
+	return l.Addr().String()
+}
+
+func TestANATSLeaderIsKnownByItsServerName(t *testing.T) {
+	const answer = `{"cluster": {"leader": "js2-c1"}}`
+	follower := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": natsServer(t, "js1-c1", answer)}}
+	leader := cluster.Node{ID: "n2", Ports: cluster.Ports{"client": natsServer(t, "js2-c1", answer)}}
+
+	for ignore, want := range map[bool]history.NodeID{false: "n2", true: ""} {
+		view := New(read(t, "like: nats"), Options{IgnoreServerNames: ignore}).(leaderSystem)
+		for _, at := range []cluster.Node{leader, follower} {
+			status, err := view.Status(t.Context(), at)
+			require.NoError(t, err)
+			require.Equal(t, want, status.Leader)
+			require.Equal(t, want == at.ID, status.Leads)
+		}
 	}
 }

@@ -83,17 +83,17 @@ func (c *natsConn) send(ctx context.Context, r request) (response, error) {
 	}
 	defer context.AfterFunc(ctx, c.socket.hangUp)()
 	defer c.socket.answer.reset()
-	before := c.socket.written()
+	name, before := c.conn.ConnectedServerName(), c.socket.written()
 	reply, err := c.conn.RequestMsgWithContext(ctx, m)
 	switch {
 	case errors.Is(err, nats.ErrNoResponders):
-		return response{serverError: err.Error(), text: err.Error()}, nil
+		return response{serverError: err.Error(), text: err.Error(), serverName: name}, nil
 	case err != nil:
 		defer c.close()
 		return response{}, c.socket.abandon(ctx, before, err)
 	}
 	doc, ambiguity := parseBody(reply.Data)
-	return response{text: string(reply.Data), doc: doc, ambiguity: ambiguity}, nil
+	return response{text: string(reply.Data), doc: doc, ambiguity: ambiguity, serverName: name}, nil
 }
 
 func (c *natsConn) connect(ctx context.Context) error {

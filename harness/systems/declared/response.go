@@ -28,6 +28,8 @@ type response struct {
 
 	headers http.Header // HTTP headers, or gRPC metadata
 	code    string      // gRPC status; empty for other protocols
+
+	serverName string // the name that a NATS server gave in its greeting; empty for other protocols
 }
 
 // rawText is a string that did not come from JSON, such as a Redis bulk string.
