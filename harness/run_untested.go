@@ -6,6 +6,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/report"
 	"senkei/history"
+	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/traits"
 	"senkei/internal/harness/untested"
 	"senkei/nemesis"
@@ -50,6 +51,9 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		ended.UsesRegisters = p.Workload.Object == history.OnRegister
 	}
 
+	if !ended.ReportsSnapshots && nodelog.InstalledSnapshot.Find(r.dir.files(), t.Nodes, nil) != "" {
+		ended.Snapshots = 1 // at least
+	}
 	if r.successes.mayHaveTaken {
 		ended.Undelivered = r.successes.undelivered()
 	}

@@ -23,6 +23,9 @@ var (
 		"too many open files", "Too many open files", "failed to create new OS thread",
 		"address already in use", "Address already in use", "Address in use", "Only one usage of each socket address",
 	})
+	// InstalledSnapshot holds the lines with which a follower takes the leader's snapshot, in hashicorp/raft, etcd's Raft
+	// and Dragonboat. None of them is logged for a node's own snapshot at its start.
+	InstalledSnapshot = Phrases{"Installed remote snapshot", "] restored snapshot [index: ", " starts to restore snapshot index "}
 )
 
 // In reports whether one of the phrases occurs in log.
