@@ -26,8 +26,6 @@ type note struct {
 	Exits []cluster.ExitError `json:"exits,omitempty"`
 }
 
-func (n note) hasExits() bool { return len(n.Exits) > 0 }
-
 // noteKind says how a note bears on the verdict, and whether the user is warned of it.
 //
 //	kind        the run can be valid   shown as a warning

@@ -203,6 +203,34 @@ func TestRuleForRecovery(t *testing.T) {
 	}
 }
 
+func TestFailFastStopsAtAPanicDuringARestart(t *testing.T) {
+	test := fragileTest
+	test.Time, test.FailFast = Duration(time.Minute), true
+	for _, test.Discard = range []bool{false, true} {
+		store := fragileStore{exitsUntil: time.Hour, log: "panic: no snapshot"}
+		_, r, err := store.run(t, test, killFragile)
+		require.NoError(t, err)
+		require.Equal(t, checker.Invalid, r.Checks.Status, r.Reason)
+		require.Less(t, store.now, 10*time.Second)
+	}
+}
+
+func (*fragileStore) ExitAdvice() string { return "Pack the file." }
+
+func TestOnlyANodeThatMayLackAFileOfItsProgramGetsAdvice(t *testing.T) {
+	for store, want := range map[*fragileStore]bool{
+		{exitsAt: time.Second / 2}: true,
+		{exitsUntil: time.Hour}:    false,
+	} {
+		dir, _, err := store.run(t, fragileTest, killFragile)
+		require.NoError(t, err)
+		test, err := dir.ReadTest()
+		require.NoError(t, err)
+		isAdvice := func(n note) bool { return n.Text == store.ExitAdvice() }
+		require.Equal(t, want, slices.ContainsFunc(test.notes(), isAdvice), test.notes())
+	}
+}
+
 func TestAnExitSaysWhetherTheNodeStartedAgain(t *testing.T) {
 	for want, store := range map[string]fragileStore{
 		"The next start of n1 worked": {exitsAt: 1900 * time.Millisecond},

@@ -135,11 +135,22 @@ func (r *run) recordMajority(planned nemesis.Schedule) {
 	}
 }
 
-// noteExitAdvice passes on the runtime's advice if a node has exited. A node may miss a file only after its start, as
-// when it has no readiness check, or loads the file for its first request.
+// noteExitAdvice passes on the runtime's advice if a node may have exited for lack of a file of its program. A node
+// may miss one only after its start, as when it has no readiness check, or loads the file for its first request.
 func (r *run) noteExitAdvice() {
 	adviser, err := cluster.As[traits.ExitAdviser](r.cluster)
-	if err != nil || !slices.ContainsFunc(r.outcome.notes, note.hasExits) {
+	if err != nil {
+		return
+	}
+
+	// If the store has served, and a node then cannot come back from a fault, its program is complete. All that differs
+	// from the first start is its data.
+	mayLackFile := func(exit cluster.ExitError) bool {
+		_, isRestarting, _ := r.injector.Restarting(exit.Node)
+		hasServed := r.loop.Counts().OK > 0 && slices.Contains(r.clientNodes, exit.Node)
+		return !isRestarting || !hasServed
+	}
+	if !slices.ContainsFunc(r.outcome.notes, func(n note) bool { return slices.ContainsFunc(n.Exits, mayLackFile) }) {
 		return
 	}
 	if advice := adviser.ExitAdvice(); advice != "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"senkei/harness/cluster"
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/internal/harness/nodelog"
@@ -83,6 +84,8 @@ type progress struct {
 	violations  int                      // violations found so far
 	nextLogScan time.Duration            // time of the next log scan
 	logOffsets  map[history.NodeID]int64 // offset at which each node's log scan resumes
+	// searchedRestarts holds, for each node, the beginning of the latest failed restart for which the logs were copied.
+	searchedRestarts map[history.NodeID]time.Duration
 }
 
 // logScanInterval is the interval between scans of the nodes' logs for fatal errors.
@@ -94,8 +97,8 @@ const logScanInterval = 2 * time.Second
 //     be kept as it is. Otherwise the run goes on to find out whether the server can start again.
 //   - The server's log has a fatal line.
 //
-// The logs can be scanned only if the runtime writes them to the run directory. They are ignored after a fault
-// that a store need not survive.
+// The logs are scanned regularly if the runtime writes them to the run directory, and otherwise only when a node has
+// exited at its restart. They are ignored after a fault that a store need not survive.
 func (p *progress) hasCrashed(now time.Duration) bool {
 	if w := p.run.inspector; w != nil && w.stopped && !p.run.test.Discard {
 		return true
@@ -104,7 +107,23 @@ func (p *progress) hasCrashed(now time.Duration) bool {
 		return false
 	}
 	p.nextLogScan = now + logScanInterval
-	return p.logsShowCrash(p.run.dir, p.logOffsets)
+	return p.logsShowCrash(p.run.dir, p.logOffsets) || p.takeFailedRestarts() && p.runtimeLogsShowCrash()
+}
+
+// takeFailedRestarts reports whether a real node has exited at a restart that no earlier call has reported. The run tries
+// such a restart again for a long time, and the inspector counts the node as held by its fault meanwhile.
+func (p *progress) takeFailedRestarts() (found bool) {
+	if p.run.test.traits().VirtualClock {
+		return false // the wait costs little there, and stored simulations must keep their course
+	}
+
+	for _, n := range p.run.test.Nodes {
+		since, _, failure := p.run.injector.Restarting(n)
+		if errors.Is(failure, cluster.ErrExited) && since != p.searchedRestarts[n] {
+			p.searchedRestarts[n], found = since, true
+		}
+	}
+	return found
 }
 
 // runtimeLogsShowCrash is like hasCrashed, for logs that the runtime keeps to itself. It copies them, which is slow.
