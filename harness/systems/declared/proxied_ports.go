@@ -3,10 +3,13 @@ package declared
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync"
 	"time"
+
+	"senkei/internal/harness/openfiles"
 )
 
 // proxiedPorts checks TCP ports that are reached through a proxy, as those of containers are. The proxy
@@ -31,6 +34,7 @@ func (p *proxiedPorts) probe(ctx context.Context, address string) (response, err
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
+		openfiles.Note(err)
 		return response{}, markDialError(err)
 	}
 	defer conn.Close()
@@ -45,8 +49,10 @@ func (p *proxiedPorts) probe(ctx context.Context, address string) (response, err
 	_ = conn.(*net.TCPConn).CloseWrite() // if this fails, so does the read
 	_, err = conn.Read(make([]byte, 1))
 	switch {
-	case !errors.Is(err, os.ErrDeadlineExceeded):
+	case err == nil, errors.Is(err, io.EOF):
 		p.reacts.Store(address, true)
+	case !errors.Is(err, os.ErrDeadlineExceeded):
+		// The reset may be that of a proxy with too many stalled connections, so it shows nothing about this port.
 	case reacts == true:
 		return response{}, errNoReaction
 	}
