@@ -3,6 +3,7 @@ package harness
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"senkei/harness/expect"
 	"senkei/nemesis"
@@ -49,7 +50,36 @@ func (r Recorded) pollsShowingStalls() ([]expect.Observation, error) {
 	if r.Test.traits().SimulatesPrograms() {
 		return nil, nil
 	}
-	return r.observations()
+	seen, err := r.observations()
+	return r.Test.splitLongPolls(seen), err
+}
+
+// splitLongPolls replaces each poll that waited long for a silent node by several of the usual length. Otherwise a store
+// that hangs would pass for a stall of Senkei, and so excuse itself. Time beyond the poll's timeout remains a gap.
+func (t Test) splitLongPolls(seen []expect.Observation) (split []expect.Observation) {
+	if t.Healed == 0 {
+		return seen
+	}
+
+	for len(seen) > 0 {
+		size := 1
+		for size < len(seen) && seen[size].Asked == seen[0].Asked {
+			size++
+		}
+		poll := seen[:size]
+		split, seen = append(split, poll...), seen[size:]
+
+		i := slices.IndexFunc(poll, func(o expect.Observation) bool { return o.Silent })
+		if i < 0 {
+			continue
+		}
+		o := poll[i]
+		waitedUntil := min(o.Told, o.Asked+t.pollTimeoutAfterHealing(o.Asked-time.Duration(t.Healed)))
+		for o.Asked += pollTimeout; o.Asked < waitedUntil; o.Asked += pollTimeout {
+			split = append(split, o)
+		}
+	}
+	return split
 }
 
 // applied returns the faults that the run actually applied. It parses them with the given fault kinds.

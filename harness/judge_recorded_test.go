@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -48,4 +49,26 @@ func TestRunWithoutStartTimeHasNoLogExcerpt(t *testing.T) {
 	require.Equal(t, []string{"n1  2026-12-24 10:00:09 started"}, dir.logExcerpt(test, core))
 	test.Began = time.Time{} // as in files written by older versions
 	require.Empty(t, dir.logExcerpt(test, core))
+}
+
+func TestWaitingForASilentNodeIsNoStall(t *testing.T) {
+	test := Test{Healed: Duration(10 * time.Second), OpTimeout: Duration(2 * time.Second)}
+	longestGap := func(asked, took time.Duration, isSilent bool) (gap time.Duration) {
+		polls := test.splitLongPolls([]expect.Observation{
+			{Asked: asked, Told: asked + took, Silent: isSilent},
+			{Asked: asked, Told: asked + took},
+			{Asked: asked + took},
+		})
+		for i := 1; i < len(polls); i++ {
+			require.GreaterOrEqual(t, polls[i].Asked, polls[i-1].Asked)
+			gap = max(gap, polls[i].Asked-polls[i-1].Asked)
+		}
+		return gap
+	}
+
+	const late, early = 20 * time.Second, 5 * time.Second
+	require.Equal(t, pollTimeout, longestGap(late, 2*time.Second, true))
+	require.Equal(t, 7*time.Second+pollTimeout, longestGap(late, 9*time.Second, true), "it outlasted its timeout")
+	require.Equal(t, 2*time.Second, longestGap(early, 2*time.Second, true), "its timeout was short")
+	require.Equal(t, 2*time.Second, longestGap(late, 2*time.Second, false), "the machine may have been slow")
 }

@@ -233,14 +233,21 @@ func (r *run) pollPauseMax() time.Duration {
 	return faultyPollPauseMax
 }
 
-// pollTimeout returns how long the next poll may take. Faults need fresh answers. After them, a verdict rests on the
-// answers, so a node gets as long as clients give it.
+// pollTimeout returns how long the next poll may take.
 func (r *run) pollTimeout() time.Duration {
-	healed := time.Duration(r.outcome.Healed)
-	if !r.test.mustRecover() || healed == 0 || r.cluster.Now() < healed+stallTime {
+	if r.outcome.Healed == 0 {
 		return pollTimeout
 	}
-	return max(pollTimeout, time.Duration(r.test.OpTimeout))
+	return r.test.pollTimeoutAfterHealing(r.cluster.Now() - time.Duration(r.outcome.Healed))
+}
+
+// pollTimeoutAfterHealing returns how long a poll may take that begins so long after the faults were healed. Faults need
+// fresh answers. After them, a verdict rests on the answers, so a node gets as long as clients give it.
+func (t Test) pollTimeoutAfterHealing(since time.Duration) time.Duration {
+	if !t.mustRecover() || since < stallTime {
+		return pollTimeout
+	}
+	return max(pollTimeout, time.Duration(t.OpTimeout))
 }
 
 // storeTerm returns the latest leader's term, or 0 if the store reports none. A counted term is not shown,
