@@ -163,11 +163,12 @@ func (s *peerState) schedule(p *queuedPacket, packet []byte) bool {
 		s.lastDue = at
 	}
 	p.due = at
-	if chance(t.Duplicate) {
-		p.duplicate = append([]byte(nil), packet...)
-	}
+
+	// An intact copy would make up for a corrupted packet.
 	if chance(t.Corrupt) {
 		p.corrupted = flipRandomBit(packet)
+	} else if chance(t.Duplicate) {
+		p.duplicate = append([]byte(nil), packet...)
 	}
 	return true
 }
