@@ -124,3 +124,18 @@ func TestTheSchemaKnowsEveryFieldOfEveryKind(t *testing.T) {
 		}
 	}
 }
+
+func TestADefaultPlanLeavesTimeToHoldEachFault(t *testing.T) {
+	mix, err := FindMix(DefaultMix)
+	require.NoError(t, err)
+	p := minuteOnFiveNodes()
+	s, err := mix.Plan(rand.New(rand.NewPCG(1, 1)), p)
+	require.NoError(t, err)
+
+	for _, step := range s {
+		require.Greater(t, step.BeginBefore, p.Duration*3/4, "%s", step.Fault)
+		if len(step.EndsAfter) == 0 {
+			require.Less(t, step.BeginBefore+step.For, p.Duration, "%s", step.Fault)
+		}
+	}
+}

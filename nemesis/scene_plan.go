@@ -144,7 +144,41 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 		}
 		at += (mean/2 + time.Duration(rng.Int64N(int64(mean)))).Truncate(planRounding)
 	}
+	if m.ordered {
+		setDeadlines(s[len(background):], p.Duration)
+	}
 	return s, nil
+}
+
+// Allowances for the times that are not known when a fault begins.
+const (
+	usualInjectionTime = time.Second     // with the confirmation
+	usualReactionTime  = 2 * time.Second // until the events of Step.EndsAfter, such as a takeover
+)
+
+// setDeadlines keeps each step from beginning so late that the end of the run would cut its fault short. The deadlines
+// are part of the plan, so that a run takes the same course if it is repeated with an earlier end.
+func setDeadlines(steps Schedule, end time.Duration) {
+	for i, s := range steps {
+		if len(s.Expect) == 0 { // the run goes on until an expectation is decided
+			steps[i].BeginBefore = max(end-usualInjectionTime-s.usualHold(), planRounding)
+		}
+	}
+}
+
+// usualHold estimates for how long the step's fault stays in force.
+func (s Step) usualHold() time.Duration {
+	if len(s.EndsAfter) == 0 {
+		return s.For
+	}
+
+	hold := usualReactionTime
+	for _, e := range s.EndsAfter {
+		if pause, isPause := e.Pause(); isPause {
+			hold += pause
+		}
+	}
+	return min(hold, s.For)
 }
 
 // Script returns a schedule that plays the named scenes (see [Table.FindScene]) one after the other, each as soon as the store

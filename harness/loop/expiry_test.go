@@ -121,3 +121,30 @@ func TestAStepThatLacksTargetsHoldsBackNoRequests(t *testing.T) {
 	require.Equal(t, noRequests, admissionAt(900*time.Millisecond))
 	require.Equal(t, allRequests, admissionAt(2*time.Second))
 }
+
+func TestNoFurtherFaultBeginsOnceASceneIsPastItsDeadline(t *testing.T) {
+	kill := func(scene string, at, deadline time.Duration, n history.NodeID) nemesis.Step {
+		return nemesis.Step{
+			Scene: scene, At: at, After: nemesis.Events{"1ms"}, For: time.Second, BeginBefore: deadline,
+			Fault: nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{n}}},
+		}
+	}
+	const end = 20 * time.Second
+	c := &watchedCluster{down: map[history.NodeID]bool{}}
+	inj := NewInjector(c, silentRecorder{}, nemesis.Schedule{
+		kill("the first, which begins in any case", time.Second, time.Second, "n1"),
+		kill("one in time", 4*time.Second, end, "n2"),
+		kill("a late one", 8*time.Second, 8*time.Second, "n3"),
+		kill("the next", 9*time.Second, end, "n3"),
+	}, 1, func() history.NodeID { return "n1" })
+
+	for c.Now() < end {
+		inj.observe(history.Op{In: history.Input{F: history.Write}, Outcome: history.OK, Start: c.Now(), End: c.Now()})
+		require.NoError(t, New(c, silentRecorder{}, nil, inj).Run(t.Context(), c.Now()+100*time.Millisecond, inj.PlayedOut))
+		require.False(t, inj.PlayedOut(), "the run must not end early")
+	}
+
+	require.Len(t, inj.Applied(), 2)
+	inj.Stop()
+	require.Empty(t, inj.Missed())
+}

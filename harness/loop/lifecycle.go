@@ -141,9 +141,13 @@ func (lc *lifecycle) advance(now time.Duration) (time.Duration, error) {
 // injection. Without suitable targets, the step is tried again for a while, and then recorded as missed.
 func (lc *lifecycle) begin(s *step, now time.Duration) error {
 	switch {
-	case s.isPastDeadline(now):
+	case s.isPastDeadline(now) && s.Scene == "":
 		lc.recordPastDeadline(s)
 		s.cancel()
+		return nil
+	case s.isPastDeadline(now) && len(lc.attempts) > 0: // without its first fault, the run would test nothing
+		// The run is almost over. The step waits until it is withdrawn, so that no further scene begins.
+		s.at, s.waitStart = never, never
 		return nil
 	case lc.anyStep(s.follows):
 		s.at = now + followInterval
