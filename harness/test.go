@@ -327,10 +327,10 @@ func (t Test) traits() traits.Runtime { return traits.Of(t.Runtime) }
 func (t Test) mustRecover() bool { return !t.traits().OwnLivenessRule }
 
 // loopVersion returns the [traits.LoopVersion] that the run follows. Only a simulation can repeat its course, so real nodes
-// always get the latest. The simulator of state machines stays at version 0, because its plans record none.
+// always get the latest. The simulator of state machines skipped version 1, although its runs record it.
 func (t Test) loopVersion() int {
 	switch {
-	case t.traits().InProcess:
+	case t.traits().InProcess && t.LoopVersion < 2:
 		return 0
 	case t.traits().VirtualClock:
 		return t.LoopVersion

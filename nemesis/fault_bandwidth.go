@@ -98,7 +98,7 @@ func newHealthyRates(kbps int) *healthyRates {
 
 // measure records the rates of the links, which must not be limited yet.
 func (h *healthyRates) measure(ctx context.Context, c cluster.Cluster, links []cluster.Link, kbps int) error {
-	if h == nil {
+	if h == nil || len(links) == 0 {
 		return nil
 	}
 	return With(c, "measure the healthy links", func(tester cluster.LinkTester) (err error) {
@@ -107,11 +107,18 @@ func (h *healthyRates) measure(ctx context.Context, c cluster.Cluster, links []c
 	})
 }
 
-// explains reports whether the link of r was about as slow when it was healthy.
+// explains reports whether the link of r was about as slow when it was healthy. If other faults kept it from
+// being measured, any rate will do that a healthy link may have.
 func (h *healthyRates) explains(r cluster.LinkResult) bool {
-	return h != nil && slices.ContainsFunc(h.links, func(before cluster.LinkResult) bool {
-		return before.Link == r.Link && before.Rate > 0 && before.Rate <= rateNoise*r.Rate
-	})
+	if h == nil {
+		return false
+	}
+
+	i := slices.IndexFunc(h.links, func(before cluster.LinkResult) bool { return before.Link == r.Link })
+	if i < 0 {
+		return r.Rate > kbpsAlwaysReached
+	}
+	return h.links[i].Rate > 0 && h.links[i].Rate <= rateNoise*r.Rate
 }
 
 func (f Bandwidth) Check() error {

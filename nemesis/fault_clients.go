@@ -86,6 +86,28 @@ func (f Clients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 		})
 }
 
+// beside is [Stacked] for f.
+func (f Clients) beside(others []Fault) Fault {
+	var held []history.NodeID
+	for _, other := range others {
+		held = append(held, other.Damage().Nodes...)
+	}
+	return partlyHiddenClients{Clients: f, visible: otherNodes(f.Targets.Names, held)}
+}
+
+// partlyHiddenClients is a Clients fault of which some targets may be silent for another reason.
+type partlyHiddenClients struct {
+	Clients
+	visible []history.NodeID // the other targets
+}
+
+func (f partlyHiddenClients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+	if len(f.visible) == 0 {
+		return hiddenByOthers, nil
+	}
+	return Clients{Targets{Names: f.visible}, f.Direction}.Probe(ctx, c, want)
+}
+
 // Damage implements [Fault]. It reports that clients cannot reach the target nodes.
 func (f Clients) Damage() Damage { return Damage{Unasked: f.Targets.Names} }
 

@@ -231,6 +231,15 @@ func (f Partition) cutLinks() []cluster.Link {
 	return sortedClusterLinks(links)
 }
 
+// onLinks returns a partition that drops the same messages as f, on the given links.
+func (f Partition) onLinks(links []cluster.Link) Partition {
+	part := Partition{Shape: Listed, Messages: f.Messages}
+	for _, l := range links {
+		part.Links = append(part.Links, Link(l))
+	}
+	return part
+}
+
 // Needs implements [Fault]. The cluster must be able to cut and test links. If f.Messages is set, it must
 // also be able to drop messages by kind.
 func (f Partition) Needs() []cluster.Capability {

@@ -3,13 +3,12 @@ package nemesis
 import (
 	"context"
 	"slices"
-	"time"
 
 	"senkei/harness/cluster"
 )
 
-// This file lets several packet faults share a link. A runtime knows only one shaping for each link, so it gets the sum
-// of the faults, and the probes look for that sum.
+// This file lets several faults share a link. A runtime knows only whether a link is cut, and one shaping for it, so it
+// gets the sum of the faults. probe_stacked.go looks for that sum.
 
 // routed is a fault that embeds a [Route].
 type routed interface {
@@ -18,30 +17,34 @@ type routed interface {
 }
 
 // Stacked returns the fault to inject, probe or heal in place of the bound fault f, while the others are in force. If
-// none of them shapes or cuts a link of f, that is f itself. Otherwise, Inject adds f to their effects, and Heal leaves
-// theirs.
+// none of them shapes or cuts a link of f, that is f itself. Otherwise, Inject adds f to their effects, Heal leaves
+// theirs, and Probe expects the sum. The probe of [Clients] leaves out the nodes that the others stop or throttle.
 //
 // The caller must not inject or heal one of the others meanwhile.
 func Stacked(f Fault, others []Fault) Fault {
-	if cutsWhole(f) {
-		return stackPartition(f.(Partition), others)
-	}
-	own, ok := f.(routed)
-	if !ok {
-		return f
+	s := stacked{Fault: f}
+	var links []cluster.Link
+	switch f := f.(type) {
+	case Clients:
+		return f.beside(others)
+	case Partition:
+		links = f.cutLinks()
+	case routed:
+		s.own, links = f.route(), f.route().boundLinks
 	}
 
-	s := stacked{Fault: f, own: own.route()}
 	isShared := false
-	for _, link := range own.route().boundLinks {
-		below, isShaped := trafficOn(link, others)
-		isCut := isCutBy(others, link)
-		isShared = isShared || isShaped || isCut
+	for _, link := range links {
+		below, back := sumOn(link, others), linkFaults{}
+		if s.own.shaping.Reset {
+			back = sumOn(cluster.Link{From: link.To, To: link.From}, others)
+		}
+		isShared = isShared || below != linkFaults{} || back != linkFaults{}
 
-		i := slices.IndexFunc(s.groups, func(g linkGroup) bool { return g.below == below && g.isCut == isCut })
+		i := slices.IndexFunc(s.groups, func(g linkGroup) bool { return g.below == below && g.back == back })
 		if i < 0 {
 			i = len(s.groups)
-			s.groups = append(s.groups, linkGroup{below: below, isCut: isCut})
+			s.groups = append(s.groups, linkGroup{below: below, back: back})
 		}
 		s.groups[i].links = append(s.groups[i].links, link)
 	}
@@ -51,32 +54,37 @@ func Stacked(f Fault, others []Fault) Fault {
 	return s
 }
 
-// trafficOn returns the sum of the packet faults on a link, and whether there is any.
-func trafficOn(link cluster.Link, faults []Fault) (sum cluster.Traffic, isShaped bool) {
-	for _, f := range faults {
-		if r, ok := f.(routed); ok && slices.Contains(r.route().boundLinks, link) {
-			sum, isShaped = addTraffic(sum, r.route().shaping), true
-		}
-	}
-	return sum, isShaped
-}
-
-func isCutBy(faults []Fault, link cluster.Link) bool {
-	return slices.ContainsFunc(faults, func(f Fault) bool { return cutsWhole(f) && slices.Contains(f.Damage().Links, link) })
-}
-
-// stacked is a packet fault of which some links have other faults too.
+// stacked is a partition or a packet fault of which some links have other faults too.
 type stacked struct {
 	Fault
-	own    Route
+	own    Route // zero for a partition
 	groups []linkGroup
 }
 
 // linkGroup holds links on which the other faults have the same effect.
 type linkGroup struct {
 	links []cluster.Link
-	below cluster.Traffic // the sum of the other faults; zero if there are none
-	isCut bool            // a partition drops all packets, so that no probe can see any other effect
+	below linkFaults // the other faults on the links
+	back  linkFaults // those on the opposite links; set only for a reset, whose probe needs an answer
+}
+
+// linkFaults is the sum of some faults on one link. The zero value is a healthy link.
+type linkFaults struct {
+	traffic cluster.Traffic
+	isCut   bool // for all messages; a cut of some kinds lets the test packets of other faults pass
+}
+
+// sumOn returns the sum of the faults on a link.
+func sumOn(link cluster.Link, faults []Fault) (sum linkFaults) {
+	for _, f := range faults {
+		if r, ok := f.(routed); ok && slices.Contains(r.route().boundLinks, link) {
+			sum.traffic = addTraffic(sum.traffic, r.route().shaping)
+		}
+		if cutsWhole(f) && slices.Contains(f.Damage().Links, link) {
+			sum.isCut = true
+		}
+	}
+	return sum
 }
 
 // addTraffic returns the effect on a packet that passes through both a and b.
@@ -109,14 +117,40 @@ func addTraffic(a, b cluster.Traffic) cluster.Traffic {
 // event makes the result certain.
 func addPercent(a, b int) int { return (100*(a+b) - a*b) / 100 }
 
+// linksWhere returns the links on which the other faults meet the condition.
+func (s stacked) linksWhere(meets func(below linkFaults) bool) (links []cluster.Link) {
+	for _, g := range s.groups {
+		if meets(g.below) {
+			links = append(links, g.links...)
+		}
+	}
+	return links
+}
+
+// unshared returns the part of the partition f that no other partition cuts. Its Links may be empty.
+//
+// For example, n5 is isolated, and a new partition replaces that by separating n1 and n2 from n3, n4 and n5. The new one
+// cuts the links from n1 and n2 to n3 and n4. The old one then mends those from n5 to n3 and n4. So n5 never hears n1 or n2.
+func (s stacked) unshared(f Partition) Partition {
+	return f.onLinks(s.linksWhere(func(below linkFaults) bool { return !below.isCut }))
+}
+
 // Inject gives each link the sum of its faults.
 func (s stacked) Inject(ctx context.Context, c cluster.Cluster) error {
-	if err := s.own.healthy.measure(ctx, c, s.own.boundLinks, s.own.shaping.Bandwidth); err != nil {
+	if f, ok := s.Fault.(Partition); ok {
+		if f = s.unshared(f); len(f.Links) == 0 {
+			return nil
+		}
+		return f.Inject(ctx, c)
+	}
+
+	healthy := s.linksWhere(func(below linkFaults) bool { return below == linkFaults{} })
+	if err := s.own.healthy.measure(ctx, c, healthy, s.own.shaping.Bandwidth); err != nil {
 		return err
 	}
 	return With(c, s.String(), func(shaper cluster.Shaper) error {
 		for _, g := range s.groups {
-			if err := shaper.Shape(ctx, g.links, addTraffic(g.below, s.own.shaping)); err != nil {
+			if err := shaper.Shape(ctx, g.links, addTraffic(g.below.traffic, s.own.shaping)); err != nil {
 				return err
 			}
 		}
@@ -126,18 +160,22 @@ func (s stacked) Inject(ctx context.Context, c cluster.Cluster) error {
 
 // Heal leaves each link with the sum of the other faults.
 func (s stacked) Heal(ctx context.Context, c cluster.Cluster) error {
+	if f, ok := s.Fault.(Partition); ok {
+		return s.unshared(f).Heal(ctx, c)
+	}
+
 	return With(c, "heal "+s.String(), func(shaper cluster.Shaper) (err error) {
 		for _, g := range s.groups {
 			// Only Unshape releases held packets, which could block the links for a minute. But a link that the
 			// other faults block must not open even for a moment.
-			isShared := g.below != cluster.Traffic{}
+			isShared := g.below.traffic != cluster.Traffic{}
 			holdsPackets := outlastsProbes(s.own.shaping) || crowdsOutProbes(s.own.shaping.Bandwidth)
-			mustRelease := holdsPackets && !blocksLinks(g.below)
+			mustRelease := holdsPackets && !blocksLinks(g.below.traffic)
 			if !isShared || mustRelease {
 				err = shaper.Unshape(ctx, g.links)
 			}
 			if isShared && err == nil {
-				err = shaper.Shape(ctx, g.links, g.below)
+				err = shaper.Shape(ctx, g.links, g.below.traffic)
 			}
 			if err != nil {
 				return err
@@ -149,104 +187,8 @@ func (s stacked) Heal(ctx context.Context, c cluster.Cluster) error {
 
 // blocksLinks reports whether t may keep all packets from arriving.
 func blocksLinks(t cluster.Traffic) bool {
-	return t.Reset || addPercent(t.Loss, t.Corrupt) == 100 || outlastsProbes(t)
+	return t.Reset || lostPercent(t) == 100 || outlastsProbes(t)
 }
 
-// Probe looks for the sum of the faults. After the healing, it looks for the other faults, and checks that the fault's
-// own effects are gone, as far as the others cannot be mistaken for them.
-func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	tester, err := cluster.As[cluster.LinkTester](c)
-	if err != nil {
-		return "", err
-	}
-
-	type check struct {
-		effect Probed
-		want   Wanted
-		tester patientTester
-	}
-	var checks []check
-	for _, g := range s.groups {
-		if g.isCut {
-			continue
-		}
-		sum := addTraffic(g.below, s.own.shaping)
-		present, absent := sum, cluster.Traffic{}
-		if want == Healed {
-			present, absent = g.below, distinctEffects(s.own.shaping, g.below)
-		}
-
-		links := Route{boundLinks: g.links, healthy: s.own.healthy}
-		patient := patientTester{c, tester, present}
-		for _, effect := range effectsOf(present, links) {
-			checks = append(checks, check{effect, InForce, patient})
-		}
-		for _, effect := range effectsOf(absent, links) {
-			checks = append(checks, check{effect, Healed, patient})
-		}
-	}
-	return probeEach(checks, func(k check) (string, error) { return k.effect.Probe(ctx, k.tester, k.want) })
-}
-
-// distinctEffects returns the effects by which a probe can tell a link with own and below from one with only below.
-func distinctEffects(own, below cluster.Traffic) cluster.Traffic {
-	// Lost, limited or reordered packets can pass for almost any effect. A plain delay passes only for a delay,
-	// unless it is so long that no test packet arrives.
-	plainDelay := cluster.Traffic{Delay: below.Delay, Jitter: below.Jitter, Distribution: below.Distribution}
-	if below != plainDelay || outlastsProbes(below) {
-		return cluster.Traffic{}
-	}
-
-	sum := addTraffic(below, own)
-	if below != (cluster.Traffic{}) && own.Delay <= below.Jitter+latencyNoise {
-		sum.Delay, sum.Jitter = 0, 0
-	}
-	return sum
-}
-
-// effectsOf returns a fault for each effect of t that can be seen on r's links. An effect that stops packets for a time
-// hides the others.
-func effectsOf(t cluster.Traffic, r Route) []Probed {
-	switch {
-	case t.Reset:
-		return []Probed{Reset{r}}
-	case t.Loss == 100:
-		return []Probed{Loss{r, t.Loss}}
-	case outlastsProbes(t):
-		t = cluster.Traffic{Delay: t.Delay, Jitter: t.Jitter, Distribution: t.Distribution}
-	case crowdsOutProbes(t.Bandwidth):
-		return []Probed{Bandwidth{r, t.Bandwidth}}
-	case t.Corrupt == 100:
-		return []Probed{Corrupt{r, t.Corrupt}}
-	case t.Flap > 0:
-		return []Probed{Flap{r, Duration(t.Flap)}}
-	}
-	return Traffic{
-		Route: r, Delay: Duration(t.Delay), Jitter: Duration(t.Jitter), Distribution: t.Distribution,
-		Loss: t.Loss, Duplicate: t.Duplicate, Reorder: t.Reorder, Corrupt: t.Corrupt, Kbps: t.Bandwidth,
-	}.singleEffects()
-}
-
-// patientTester is a cluster whose link tests allow for the delay and the loss of faults that a probe does not know of.
-type patientTester struct {
-	cluster.Cluster
-	tester  cluster.LinkTester
-	traffic cluster.Traffic
-}
-
-// The limits of a cluster.LinkTest.
-const (
-	linkTestWaitMax    = 5 * time.Second
-	linkTestPacketsMax = 4000
-)
-
-func (p patientTester) TestLinks(ctx context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
-	if !outlastsProbes(p.traffic) {
-		t.Wait = min(t.Wait+p.traffic.Delay+p.traffic.Jitter, linkTestWaitMax)
-	}
-	if lost := addPercent(p.traffic.Loss, p.traffic.Corrupt); lost < 100 {
-		// Send more than would make up for the loss on average, because every link must pass.
-		t.Packets = min(t.Packets*(100+lost)/(100-lost), linkTestPacketsMax)
-	}
-	return p.tester.TestLinks(ctx, links, t)
-}
+// lostPercent returns the share of the packets that t drops or corrupts.
+func lostPercent(t cluster.Traffic) int { return addPercent(t.Loss, t.Corrupt) }

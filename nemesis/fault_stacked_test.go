@@ -105,3 +105,45 @@ func TestOnlyFaultsThatCanMeetAreStacked(t *testing.T) {
 		require.Equal(t, want, strings.Count(formatSchedule(t, s), "on-top"), steps)
 	}
 }
+
+// cutNetwork adds partitions to a shapedNetwork.
+type cutNetwork struct {
+	shapedNetwork
+	cut map[cluster.Link]bool
+}
+
+func (n cutNetwork) TestLinks(ctx context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
+	results, err := n.shapedNetwork.TestLinks(ctx, links, t)
+	for i, r := range results {
+		if n.cut[r.Link] {
+			results[i].Heard = 0
+		}
+	}
+	return results, err
+}
+
+func TestAPartitionIsToldFromADelay(t *testing.T) {
+	near, far := cluster.Link{From: "n1", To: "n2"}, cluster.Link{From: "n1", To: "n3"}
+	c := cutNetwork{shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}, map[cluster.Link]bool{}}
+	delay, err := Delay{Route: Route{Links: []Link{Link(far)}}, Delay: Duration(3 * time.Second)}.Bind(view(3, 1))
+	require.NoError(t, err)
+	require.NoError(t, delay.Inject(t.Context(), c))
+
+	partition := func(links ...cluster.Link) Probed {
+		return Stacked(Partition{}.onLinks(links), []Fault{delay}).(Probed)
+	}
+	isSeen := func(f Fault, want Wanted) bool {
+		_, err := Confirm(t.Context(), c, f, want)
+		return err == nil
+	}
+	for _, c.cut[far] = range []bool{true, false} {
+		require.Equal(t, c.cut[far], isSeen(partition(far), InForce))
+		require.Equal(t, !c.cut[far], isSeen(partition(far), Healed))
+	}
+
+	// If there is a faster link, only the periodic probes wait for the slow one.
+	c.cut[near] = true
+	require.True(t, isSeen(partition(near, far), InForce))
+	_, err = partition(near, far).Probe(t.Context(), c, InForce)
+	require.ErrorIs(t, err, ErrProbeMismatch)
+}

@@ -106,8 +106,11 @@ func probeLinks(
 			return "", &BypassError{Link: r.Link, Around: r.Around}
 		}
 	}
+
+	patient, _ := c.(patientTester)
 	return probeAll(results, text, func(r cluster.LinkResult) (string, bool, error) {
-		return describeLinkResult(r, t.Bytes >= bandwidthProbeBytes), matches(r), nil
+		isSilenced := patient.mayBeSilent && r.Heard == 0 && !r.Reset
+		return describeLinkResult(r, t.Bytes >= bandwidthProbeBytes), isSilenced || matches(r), nil
 	})
 }
 
@@ -252,12 +255,22 @@ const maxProbes = 10
 // Confirm checks that f has taken effect or has been healed, depending on want. It tries up to maxProbes
 // times. A fault that does not implement Probed always passes.
 func Confirm(ctx context.Context, c cluster.Cluster, f Fault, want Wanted) (saw string, err error) {
-	probed, ok := f.(Probed)
-	if !ok {
-		return "", nil
+	switch probed := f.(type) {
+	case stacked:
+		saw, err = probed.confirm(ctx, c, want)
+	case Probed:
+		saw, err = repeatProbe(ctx, func() (string, error) { return probed.Probe(ctx, c, want) })
 	}
+	if err != nil {
+		return saw, fmt.Errorf("%s was not seen %s: %w", f, want.choose("in force", "healed"), err)
+	}
+	return saw, nil
+}
+
+// repeatProbe calls probe until it succeeds, at most maxProbes times.
+func repeatProbe(ctx context.Context, probe func() (string, error)) (saw string, err error) {
 	for range maxProbes {
-		looked, e := probed.Probe(ctx, c, want)
+		looked, e := probe()
 		if ctx.Err() != nil && errors.Is(err, ErrProbeMismatch) {
 			break // the previous mismatch is more informative than the timeout
 		}
@@ -266,8 +279,5 @@ func Confirm(ctx context.Context, c cluster.Cluster, f Fault, want Wanted) (saw 
 			break
 		}
 	}
-	if err != nil {
-		return saw, fmt.Errorf("%s was not seen %s: %w", f, want.choose("in force", "healed"), err)
-	}
-	return saw, nil
+	return saw, err
 }

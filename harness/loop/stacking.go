@@ -3,37 +3,47 @@ package loop
 import (
 	"slices"
 
+	"senkei/harness/cluster"
 	"senkei/nemesis"
 )
 
-// This file coordinates network faults that share links; see [nemesis.Stacked]. Each of them sets its links to the sum of
-// the faults in force, so only one may be injected or healed at a time.
+// This file coordinates faults that bear on each other's probes; see [nemesis.Stacked]. A network fault sets its links to
+// the sum of the faults in force, so only one on a link may be injected or healed at a time.
 
-// stacked returns the fault of s, combined with the other faults that are in force on its links.
+// stacked returns the fault of s, combined with the other faults that are in force on its links, or that hold nodes from
+// which it cuts the clients off.
 func (lc *lifecycle) stacked(s *step) nemesis.Fault {
 	var others []nemesis.Fault
-	for _, other := range lc.inForceOnLinksOf(s) {
-		others = append(others, other.fault)
+	for _, other := range lc.steps {
+		if lc.isInForceOnLinksOf(other, s) || lc.silences(other, s) {
+			others = append(others, other.attempt.fault)
+		}
+	}
+
+	// Before version 2, the probe of a partition knew only of other partitions.
+	if _, isCut := s.attempt.fault.(nemesis.Partition); isCut && lc.service.version < 2 {
+		others = slices.DeleteFunc(others, func(f nemesis.Fault) bool { return len(f.Damage().Shaped) > 0 })
 	}
 	return nemesis.Stacked(s.attempt.fault, others)
 }
 
+// silences reports whether the other step may keep a node from answering, from which s cuts the clients off.
+func (lc *lifecycle) silences(other, s *step) bool {
+	return lc.service.version >= 2 && overlap(other.damagedNodes(), s.attempt.fault.Damage().Unasked)
+}
+
 // announceLinkChange tells the other faults on the links of s that those links are about to change.
 func (lc *lifecycle) announceLinkChange(s *step) {
-	for _, other := range lc.inForceOnLinksOf(s) {
-		other.probes.linkChanges++
+	for _, other := range lc.steps {
+		if lc.isInForceOnLinksOf(other, s) {
+			other.attempt.probes.linkChanges++
+		}
 	}
 }
 
-// inForceOnLinksOf returns the attempts of the other steps whose faults are in force on the links of s.
-func (lc *lifecycle) inForceOnLinksOf(s *step) (others []*attempt) {
-	for _, other := range lc.steps {
-		isOtherFault := other != s && other.stage == inForce
-		if isOtherFault && lc.shareLink(s.attempt.fault, other.attempt.fault) {
-			others = append(others, other.attempt)
-		}
-	}
-	return others
+// isInForceOnLinksOf reports whether the fault of another step is in force on the links of s.
+func (lc *lifecycle) isInForceOnLinksOf(other, s *step) bool {
+	return other != s && other.stage == inForce && lc.shareLink(s.attempt.fault, other.attempt.fault)
 }
 
 // areLinksChanging reports whether a fault on a link of f is being injected or healed.
@@ -43,15 +53,23 @@ func (lc *lifecycle) areLinksChanging(f nemesis.Fault) bool {
 
 // shareLink reports whether the faults a and b need to be coordinated.
 func (lc *lifecycle) shareLink(a, b nemesis.Fault) bool {
-	first, second := a.Damage(), b.Damage()
-	if overlap(first.Shaped, second.Shaped) || overlap(first.Links, second.Links) {
-		return true
+	// Before version 2, the simulator of state machines did not coordinate cuts with packet faults.
+	if lc.service.version < 2 && lc.isSimulator() {
+		return overlap(a.Damage().Shaped, b.Damage().Shaped) || overlap(a.Damage().Links, b.Damage().Links)
 	}
+	return overlap(lc.probedLinks(a), lc.probedLinks(b))
+}
 
-	// A cut only hides a packet fault from its probes. In the simulator of plans, waiting for that would shift the faults
-	// of stored plans.
-	cutsShapedLink := overlap(first.Shaped, second.Links) || overlap(first.Links, second.Shaped)
-	return cutsShapedLink && !lc.isSimulator()
+// probedLinks returns the links that the probes of f use. The answer to a reset connection takes the opposite link.
+func (lc *lifecycle) probedLinks(f nemesis.Fault) []cluster.Link {
+	damage := f.Damage()
+	links := slices.Concat(damage.Links, damage.Shaped)
+	if _, isReset := f.(nemesis.Reset); isReset && lc.service.version >= 2 {
+		for _, l := range damage.Shaped {
+			links = append(links, cluster.Link{From: l.To, To: l.From})
+		}
+	}
+	return links
 }
 
 func overlap[T comparable](a, b []T) bool {

@@ -23,10 +23,13 @@ func (s *step) isRestarting(n history.NodeID) bool {
 	}
 }
 
-// interruptRestarts marks the steps that lose nodes to s, whose injection begins.
+// interruptRestarts marks the steps that lose nodes to s, whose injection begins. A healing that waits for those nodes to
+// answer clients again is interrupted too.
 func (lc *lifecycle) interruptRestarts(s *step) {
 	for _, other := range lc.steps {
-		if other.isRestarting(s.trigger.node) && overlap(s.damagedNodes(), other.damagedNodes()) {
+		losesNodes := other.isRestarting(s.trigger.node) && overlap(s.damagedNodes(), other.damagedNodes())
+		losesAnswers := other.stage == healing && lc.silences(s, other)
+		if losesNodes || losesAnswers {
 			other.attempt.interrupted = true
 		}
 	}

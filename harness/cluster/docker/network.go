@@ -99,8 +99,22 @@ func (c *Cluster) LoseClients(ctx context.Context, lost cluster.ClientLoss, ids 
 	return live.Each("cut clients off from", ids, c.nodes, func(n *node) error {
 		n.rules.clientLoss = lost
 		n.losesAnswers.Store(lost.Answers) // the agent mutes no UDP
-		return n.agent.Apply(ctx, c.agentRules(n))
+		if err := n.agent.Apply(ctx, c.agentRules(n)); err != nil {
+			return err
+		}
+
+		// If the node has restarted meanwhile, its gates have yet to see it listen.
+		if lost == (cluster.ClientLoss{}) {
+			n.reopenGates(ctx)
+		}
+		return nil
 	})
+}
+
+func (c *Cluster) isCutOffFromClients(n *node) bool {
+	c.rulesMu.Lock()
+	defer c.rulesMu.Unlock()
+	return n.rules.clientLoss != cluster.ClientLoss{}
 }
 
 // agentRules converts a node's rules to the agent's format.

@@ -15,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/errmark"
+	"senkei/internal/harness/traits"
 )
 
 // This file starts a cluster. A system is described either by a cluster.Launch (see launch.go) or by a
@@ -165,6 +166,11 @@ func (c *Cluster) awaitReady(ctx context.Context, n *node) error {
 	return c.While(ctx, n.id, func(ctx context.Context) error {
 		at := cluster.Node{ID: n.id, Ports: n.ports, Listens: c.listens(n)}
 		stopped := func(ctx context.Context) error { return cmp.Or(c.exitError(ctx, n), c.RuntimeFailure()) }
+		if c.isCutOffFromClients(n) {
+			time.Sleep(traits.UnseenStartTime)
+			return stopped(ctx)
+		}
+
 		err := live.Serves(ctx, c.sys, at, stopped, c)
 		if err != nil {
 			return err

@@ -101,6 +101,16 @@ func extremeSchedule(t *testing.T, offers cluster.Offers) (text string, seconds 
 		add(k.Example)
 	}
 
+	// A node restarts on time although no client, and so no readiness check, can reach it.
+	text += fmt.Sprintf("- {at: %ds, for: 10s, fault: clients, targets: n1}\n", seconds)
+	text += fmt.Sprintf("- {at: %ds, every: 3s, until: %ds, for: 1s, fault: kill, targets: n1}\n", seconds+1, seconds+9)
+	seconds += 12
+
+	// A partition is seen healed under a delay that outlasts the usual wait for test packets.
+	text += fmt.Sprintf("- {at: %ds, for: 10s, fault: delay, delay: 400ms}\n", seconds)
+	text += fmt.Sprintf("- {at: %ds, every: 3s, until: %ds, for: 1s, fault: partition, targets: n1}\n", seconds+1, seconds+9)
+	seconds += 12
+
 	// A long delay must also release its packets if another fault stays on the links.
 	text += fmt.Sprintf("- {at: %ds, fault: delay, delay: 5ms}\n", seconds)
 	add("{at: 1s, for: 2s, fault: delay, delay: 1m}")

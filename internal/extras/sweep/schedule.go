@@ -69,6 +69,7 @@ func (c Config) applySchedule(p *simulation.Plan) (notes []string, _ error) {
 	}
 	p.Safety = time.Duration(t.Time)
 	p.Faults = simulation.Faults(faults)
+	p.Version = 2 // from which a packet fault is confirmed beside a partition
 	return notes, nil
 }
 

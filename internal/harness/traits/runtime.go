@@ -59,5 +59,5 @@ func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProces
 //
 //   - Version 1 waits for real writes, which must follow the election if a majority has to serve. It then also leaves a
 //     lock that is held. It stops deletes that do not work.
-//   - Version 2 leaves a queue whose dequeues have gone unanswered.
+//   - Version 2 leaves a queue whose dequeues have gone unanswered. It probes a fault by the sum of all that overlap it.
 const LoopVersion = 2

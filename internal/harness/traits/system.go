@@ -10,6 +10,10 @@ import (
 // answer.
 const ProgramStartTimeout = time.Minute
 
+// UnseenStartTime is how long a restarted node must run to count as started, if a fault cuts it off from its clients, and
+// so from its readiness check. The healing of that fault then waits for the node to answer.
+const UnseenStartTime = time.Second
+
 // VersionWarner is a system whose programs may ignore some of their settings, because of their versions.
 type VersionWarner interface{ VersionWarnings() []string }
 

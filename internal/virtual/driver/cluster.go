@@ -29,6 +29,7 @@ type simulatedCluster struct {
 	secrets *redact.Redactor
 	began   time.Duration // the world's time when the run's clock read zero
 
+	loopVersion    int  // see harness.Test.LoopVersion
 	isMisaddressed bool // see job.Outcome.Misaddressed
 }
 
@@ -205,6 +206,7 @@ func (c *simulatedCluster) LoseClients(_ context.Context, lost cluster.ClientLos
 		}
 	}
 	return c.each("cut the clients of", ids, func(n *node) {
+		n.isCutOffFromClients = lost != cluster.ClientLoss{}
 		set(c.world.Client(), n.host, lost.Requests)
 		set(n.host, c.world.Client(), lost.Answers)
 	})

@@ -41,7 +41,8 @@ type node struct {
 	mayExit    bool                // see live.Machines.Excuse
 	crashes    []cluster.ExitError // the exits that Senkei neither caused nor allowed
 
-	functionStalls []functionStall // see cluster.Trapper
+	isCutOffFromClients bool            // see cluster.ClientNetwork
+	functionStalls      []functionStall // see cluster.Trapper
 }
 
 // program is one program of a node.

@@ -19,6 +19,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/redact"
+	"senkei/internal/harness/traits"
 	"senkei/internal/virtual/job"
 	"senkei/internal/virtual/world"
 )
@@ -62,6 +63,7 @@ func (r *runtime) Start(
 	}
 	source, _ := cluster.SystemAs[redact.Source](sys) // nil if it has no secrets
 	c := &simulatedCluster{world: w, ids: ids, nodes: map[history.NodeID]*node{}, secrets: redact.Of(source)}
+	c.loopVersion = r.job.Test.LoopVersion
 	r.cluster = c
 	go func() {
 		select {
@@ -126,6 +128,10 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		addrs[id] = live.Address{Harness: peers[id], Nodes: peers[id]}
 		n := &node{id: id, host: host, ports: peers[id], secrets: c.secrets}
 		n.awaitReady = func(ctx context.Context) error {
+			if n.isCutOffFromClients && c.loopVersion >= 2 {
+				time.Sleep(traits.UnseenStartTime)
+				return n.exitError(ctx)
+			}
 			return live.Serves(ctx, sys, cluster.Node{ID: id, Ports: peers[id]}, n.exitError, c)
 		}
 		c.nodes[id] = n
