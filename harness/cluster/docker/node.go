@@ -58,6 +58,7 @@ type program struct {
 	starting      sync.Mutex  // held from the request to start the container until "down" is cleared
 	mu            sync.Mutex
 	crashes       []cluster.ExitError // the unexpected exits, without their Node
+	crashLines    crashLines
 }
 
 // expectExit notes that Senkei is about to stop the program. A log line can trigger that before the daemon has confirmed
@@ -90,6 +91,7 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 	excused := p.mayExit.Load() || expectedOOM
 	if !info.State.Running && !p.down.Swap(true) && !excused {
 		how, line := c.describeExit(ctx, p, info.State)
+		c.saveCrashLines(ctx, p)
 		p.crashes = append(p.crashes, cluster.ExitError{
 			Text:   p.name + " " + how,
 			Line:   line,
@@ -151,11 +153,17 @@ func (p *program) containers() []string {
 }
 
 // logs writes the program's complete log to w.
-func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) (err error) {
-	for _, name := range p.containers() {
-		err = errors.Join(err, c.copyLog(ctx, name, "all", w))
-	}
-	return err
+func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) error {
+	p.mu.Lock()
+	saved := p.crashLines
+	p.mu.Unlock()
+
+	return saved.restoreTo(w, func(w io.Writer) (err error) {
+		for _, name := range p.containers() {
+			err = errors.Join(err, c.copyLog(ctx, name, "all", w))
+		}
+		return err
+	})
 }
 
 // copyLog writes the end of a container's log to w. The lines argument is the number of lines, in decimal,
