@@ -368,7 +368,7 @@ func (t Test) options() workloads.Options {
 	return workloads.Options{
 		Clients: t.Clients, Nodes: len(t.clientNodes()), Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate,
 		Skew: t.Skew, Reads: t.Reads, ValueBytes: t.ValueBytes, TxnLength: t.TxnLength, Without: t.Without,
-		With: t.With, SharedKeys: t.SharedKeys,
+		With: t.With, SharedKeys: t.SharedKeys, Refill: t.loopVersion() >= 2,
 	}
 }
 

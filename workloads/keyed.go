@@ -209,6 +209,7 @@ func newElements(o Options, put, read history.Func, element func(n int64) histor
 type readFraction float64
 
 const (
+	noReads   readFraction = 0
 	halfReads readFraction = 0.5
 	allReads  readFraction = 1
 )

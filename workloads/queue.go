@@ -1,6 +1,8 @@
 package workloads
 
 import (
+	"math/rand/v2"
+
 	"senkei/checker/specs"
 	"senkei/history"
 )
@@ -21,7 +23,37 @@ func Queue() Workload {
 			if o.lacks(last) {
 				last = history.Dequeue
 			}
-			return newElements(o, history.Enqueue, history.Dequeue, o.value).withFinalPhase(o, history.Input{F: last})
+
+			main := newElements(o, history.Enqueue, history.Dequeue, o.value)
+			if o.Refill {
+				newQueue := main.newGenerator
+				main.newGenerator = func() keyGenerator { return &refilledQueue{queue: newQueue()} }
+			}
+			return main.withFinalPhase(o, history.Input{F: last})
 		},
+	}
+}
+
+// refilledQueue implements [Options.Refill] for the generator of one queue.
+type refilledQueue struct {
+	queue keyGenerator
+	owed  int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
+}
+
+func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
+	if q.owed > 0 {
+		readShare = noReads
+	}
+	return q.queue.next(rng, c, readShare)
+}
+
+func (q *refilledQueue) done(op history.Op) {
+	q.queue.done(op)
+
+	switch {
+	case op.In.F == history.Dequeue && op.Outcome == history.Unknown:
+		q.owed++
+	case op.In.F == history.Enqueue && op.Outcome == history.OK && q.owed > 0:
+		q.owed--
 	}
 }

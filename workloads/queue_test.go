@@ -1,0 +1,55 @@
+package workloads
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+)
+
+func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		refill   bool
+		dequeue  history.Outcome // of the three dequeues that are open at first
+		enqueues []history.Outcome
+		want     int // the enqueues before the next dequeue
+	}{
+		{name: "unanswered", refill: true, dequeue: history.Unknown, want: 3},
+		{name: "refused", refill: true, dequeue: history.Failed},
+		{name: "answered", refill: true, dequeue: history.OK},
+		{name: "without the option", dequeue: history.Unknown},
+		{
+			name: "only an acknowledged enqueue counts", refill: true, dequeue: history.Unknown,
+			enqueues: []history.Outcome{history.Failed, history.Unknown}, want: 5,
+		},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			// By themselves, these clients would only dequeue.
+			g := Queue().Phases(Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 100, Reads: 1, Refill: test.refill}).Main
+			view := View{Free: []Client{{}}, Rand: rand.New(rand.NewPCG(1, 1))}
+			next := func() history.Input {
+				view.Now += time.Minute // past any back-off
+				return g.Next(view).Input
+			}
+
+			for _, in := range []history.Input{next(), next(), next()} {
+				g.Done(history.Op{In: in, Outcome: test.dequeue, End: view.Now})
+			}
+
+			enqueued := 0
+			for in := next(); in.F == history.Enqueue; in = next() {
+				outcome := history.OK
+				if enqueued < len(test.enqueues) {
+					outcome = test.enqueues[enqueued]
+				}
+				g.Done(history.Op{In: in, Outcome: outcome, End: view.Now})
+				enqueued++
+			}
+			require.Equal(t, test.want, enqueued)
+		})
+	}
+}
