@@ -2,6 +2,7 @@ package harness
 
 import (
 	"slices"
+	"time"
 
 	"senkei/history"
 	"senkei/nemesis"
@@ -11,13 +12,21 @@ import (
 // This file says which scenes a default run needs most. They come in the order of the plan, and before all others.
 
 // basicScenes suit every store, whatever its protocol. They are the first of the plan.
-var basicScenes = []string{"pause-leader-reads", "kill-all-twice", nemesis.AvailabilityScene, "isolate-leader-kill-next"}
+var basicScenes = []string{pauseScene, "kill-all-twice", nemesis.AvailabilityScene, "isolate-leader-kill-next"}
 
 // lockScene is the one default scene in which clients keep their locks. Other workloads gain little from it.
 const lockScene = "kill-leader-hold-locks"
 
+// Whether a leader that wakes up serves a stale read can hinge on a race. So the pauseScene gets up to pausesMax plays,
+// until its pauses have lasted for pauseBudget in all.
+const (
+	pauseScene  = "pause-leader-reads"
+	pausesMax   = 5
+	pauseBudget = 12 * time.Second
+)
+
 // needsPlay reports whether a default run with the workload w needs a scene that has had so many plays. It needs the basic
-// scenes first, then the one for locks, and then those that aim at a situation of Raft.
+// scenes first, then the one for locks or further pauses, and then those that aim at a situation of Raft.
 func (r *run) needsPlay(w workloads.Workload, scene string, plays int) bool {
 	name := nemesis.SceneName(scene)
 	if plays == 0 && slices.Contains(basicScenes, name) {
@@ -26,7 +35,29 @@ func (r *run) needsPlay(w workloads.Workload, scene string, plays int) bool {
 	if takesLocks(w) && !slices.Contains(r.injector.Played(), nemesis.SceneID(lockScene)) {
 		return plays == 0 && name == lockScene
 	}
+	if name == pauseScene && r.needsPause(w, plays) {
+		return true
+	}
 	return r.situations.NeedsPlay(scene, plays)
+}
+
+// needsPause reports whether the pauseScene is worth another try after so many plays.
+func (r *run) needsPause(w workloads.Workload, plays int) bool {
+	if plays >= pausesMax || r.test.loopVersion() < 2 {
+		return false
+	}
+	canReplaceLeader := len(r.poller.nodes) >= 3
+	if !canReplaceLeader || !slices.Contains(w.Functions, history.Read) {
+		return false
+	}
+
+	var paused time.Duration
+	for _, step := range r.injector.Applied() {
+		if _, isPause := step.Fault.(nemesis.Pause); isPause {
+			paused += step.For
+		}
+	}
+	return paused < pauseBudget
 }
 
 func takesLocks(w workloads.Workload) bool { return slices.Contains(w.Functions, history.Acquire) }

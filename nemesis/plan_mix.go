@@ -22,9 +22,9 @@ type Mix struct {
 	// empty, schedules consist of these scenes instead of single faults. The three timing fields above are
 	// then ignored.
 	scenes []scene
-	// ordered makes the first round of scenes follow the order of the list, so that a short run gets the first ones.
-	// The scenes also follow each other more closely.
-	ordered bool
+	// opening, if not empty, is the first round of scenes. It has a fixed order, so that a short run gets the first
+	// ones. All scenes then also follow each other more closely.
+	opening []scene
 	// isOwnKind is set if the mix has one kind of fault, which comes from a Definition.
 	isOwnKind bool
 }
@@ -32,13 +32,30 @@ type Mix struct {
 // DefaultMix is the name of the mix that a run on real nodes gets if the user chooses no faults.
 const DefaultMix = "default"
 
-// defaultScenes lists the scenes of the [DefaultMix] in the order of their first plays. A store with slow elections has
-// time only for the first line, so that has the basics: a lost leader, a kill of all nodes, a bare majority, and a
-// partition with writes on both sides.
-var defaultScenes = []string{
-	"pause-leader-reads", "kill-all-twice", AvailabilityScene, "isolate-leader-kill-next",
-	"delay-all-kill-leader", "kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
-	"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
+// The scenes of the [DefaultMix], in the order of their first plays. A store with slow elections has time only for the
+// basics: a lost leader, a kill of all nodes, a bare majority, and a partition with writes on both sides.
+var (
+	basicScenes   = Table(nil).scenesNamed([]string{pauseScene, "kill-all-twice", AvailabilityScene, "isolate-leader-kill-next"})
+	furtherScenes = Table(nil).scenesNamed([]string{
+		"delay-all-kill-leader", "kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
+		"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
+	})
+)
+
+// pauseScene is the scene in which a deposed leader wakes up to waiting reads.
+const pauseScene = "pause-leader-reads"
+
+// shortPauses is how many further plays of the pauseScene the default plan has right after the basics. A run skips some
+// if they take long; see harness/run_scene_order.go.
+const shortPauses = 4
+
+// defaultOpening returns the first round of the [DefaultMix].
+func defaultOpening() []scene {
+	shortPause, _ := findAmong(basicScenes, pauseScene)
+	shortPause.steps = readFromBusyLeader
+	shortPause.nodesMin = 3 // fewer cannot replace their leader
+
+	return slices.Concat(basicScenes, slices.Repeat([]scene{shortPause}, shortPauses), furtherScenes)
 }
 
 // Mixes returns the built-in mixes of faults, such as "partitions" and "crashes". Each one is a recipe for
@@ -59,7 +76,7 @@ func Mixes() []Mix {
 		{Name: "adaptive", Summary: "faults at moments of the protocol: entries not yet committed, " +
 			"a change just acknowledged, members changing", scenes: protocolScenes},
 		{Name: DefaultMix, Summary: "the situations that Raft has rules for, by kills, pauses, partitions and delays",
-			scenes: Table(nil).scenesNamed(defaultScenes), ordered: true},
+			scenes: slices.Concat(basicScenes, furtherScenes), opening: defaultOpening()},
 		{Name: MixedProfile, Summary: "for many simulated runs: each seed has either scenes, or a few kinds of fault " +
 			"that overlap"},
 	}

@@ -75,15 +75,29 @@ func readFromIsolatedLeader(d *Draws, startDelay Event, _ int) Schedule {
 
 // readFromPausedLeader reads from a leader that cannot know that it has been replaced (§8).
 func readFromPausedLeader(d *Draws, startDelay Event, firstStep int) Schedule {
-	pause := Step{After: Events{startDelay, d.rejoined(), Write, quiesce}, Load: LateReads, Fault: Pause{leader}}
-	pause = d.untilTakeover(pause, someWrites...)
+	return d.pauseLeader(Events{startDelay, d.rejoined(), Write, quiesce}, firstStep, "500ms")
+}
+
+// readFromBusyLeader is a shorter [readFromPausedLeader], whose pause hits the leader in the middle of its work.
+//
+// A leader with a lease steps down as soon as it wakes and looks at its timer. It serves a stale read only if the read
+// comes first, or an old acknowledgement that renews the lease. That race takes several tries, and a leader that still
+// has a write to finish loses it more often.
+func readFromBusyLeader(d *Draws, startDelay Event, firstStep int) Schedule {
+	return d.pauseLeader(Events{startDelay, d.rejoined(), Write}, firstStep, "100ms")
+}
+
+// pauseLeader pauses the leader after the given events, until its successor has accepted some writes. The old leader stays
+// cut off for a while after it wakes, so that no message can warn it.
+func (d *Draws) pauseLeader(after Events, firstStep int, cutOffFor Event) Schedule {
+	pause := d.untilTakeover(Step{After: after, Load: LateReads, Fault: Pause{leader}}, someWrites...)
 	if !d.canHave("partition") {
 		return Schedule{pause}
 	}
 
 	isolation := Step{
 		After: Events{OfStep(firstStep, Holds)}, Load: LateReads, Fault: isolate(Targets{Spec: SameAs(firstStep)}),
-		For: pause.For + time.Second, EndsAfter: Events{OfStep(firstStep, Over), "500ms"},
+		For: pause.For + time.Second, EndsAfter: Events{OfStep(firstStep, Over), cutOffFor},
 	}
 	return Schedule{pause, isolation}
 }

@@ -129,22 +129,28 @@ func (m Mix) planScenes(rng *rand.Rand, p Profile, background Schedule) (Schedul
 	}
 	d := p.sceneDraws(rng)
 	mean := p.meanSpacing(sceneTime, stepsPerScene)
-	if m.ordered {
-		d.isBrisk, mean = true, p.meanSpacing(sceneTime/2, stepsPerScene)
+	d.isBrisk = len(m.opening) > 0
+	if d.isBrisk {
+		mean = p.meanSpacing(sceneTime/2, stepsPerScene)
 	}
+	opening := slices.DeleteFunc(slices.Clone(m.opening), func(s scene) bool { return s.lacks(p) != nil })
+
 	s := background
 	for i, at := 0, p.warmUp(); at < p.Duration-sceneTime/3 || i == 0; i++ {
-		next := i
-		if !m.ordered || i >= len(possible) {
-			next = d.Turn("scene", len(possible))
+		var next scene
+		if i < len(opening) {
+			next = opening[i]
+		} else {
+			next = possible[d.Turn("scene", len(possible))]
 		}
-		s = possible[next].appendTo(s, d, at)
-		if possible[next].once && len(possible) == 1 {
+
+		s = next.appendTo(s, d, at)
+		if next.once && len(possible) == 1 {
 			break
 		}
 		at += (mean/2 + time.Duration(rng.Int64N(int64(mean)))).Truncate(planRounding)
 	}
-	if m.ordered {
+	if d.isBrisk {
 		setDeadlines(s[len(background):], p.Duration)
 	}
 	return s, nil

@@ -234,7 +234,7 @@ var protocolScenes = []scene{
 		steps:   readFromIsolatedLeader,
 	},
 	{
-		name:         "pause-leader-reads",
+		name:         pauseScene,
 		id:           "napper",
 		summary:      "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
 		kinds:        []string{"pause", "partition"},

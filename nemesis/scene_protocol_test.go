@@ -22,7 +22,12 @@ func TestTheDefaultPlaysItsScenesInOrderWithoutALeaderOrDisks(t *testing.T) {
 	for _, step := range s {
 		names = append(names, SceneName(step.Scene))
 	}
-	require.Equal(t, defaultScenes, slices.Compact(names)[:len(defaultScenes)])
+	want := []string{
+		"pause-leader-reads", "kill-all-twice", AvailabilityScene, "isolate-leader-kill-next", "pause-leader-reads",
+		"delay-all-kill-leader", "kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
+		"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
+	}
+	require.Equal(t, want, slices.Compact(names)[:len(want)])
 }
 
 func TestEverySceneBindsOnEachClusterThatItAccepts(t *testing.T) {
