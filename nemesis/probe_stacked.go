@@ -24,7 +24,6 @@ type linkCheck struct {
 	probe  func(context.Context, cluster.Cluster, Wanted) (string, error)
 	want   Wanted
 	tester patientTester
-	isSlow bool // the other faults make it take longer than slowCheck
 }
 
 func (k linkCheck) run(ctx context.Context, c cluster.Cluster) (string, error) {
@@ -37,22 +36,22 @@ func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	return probeEach(s.checks(want), func(k linkCheck) (string, error) { return k.run(ctx, c) })
 }
 
-// slowCheck is how long a confirmation waits for the delays of other faults, unless it has no faster links to look at.
-const slowCheck = time.Second
+// isSlow reports whether the other faults may delay the group's packets by more than a second.
+func (g linkGroup) isSlow() bool { return longestDelay(g.below.traffic) > time.Second }
 
 // confirm is [Confirm] for a stacked fault. It repeats each check by itself, because each may fail by chance.
 //
-// The schedule waits for it, so a distant node would prolong every fault on its links. Those links are left to the
-// periodic probes, which nothing waits for.
+// The schedule waits for it, so a distant node would prolong every fault on its links. Slow links are therefore left to
+// the periodic probes, which nothing waits for, unless the fault has no others.
 func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	checks := s.checks(want)
-	if fast := slices.DeleteFunc(slices.Clone(checks), func(k linkCheck) bool { return k.isSlow }); len(fast) > 0 {
-		checks = fast
+	if fast := slices.DeleteFunc(slices.Clone(s.groups), linkGroup.isSlow); len(fast) > 0 {
+		s.groups = fast
 	}
+
+	checks := s.checks(want)
 	if len(checks) == 0 {
 		return hiddenByOthers, nil
 	}
-
 	return probeEach(checks, func(k linkCheck) (string, error) {
 		return repeatProbe(ctx, func() (string, error) { return k.run(ctx, c) })
 	})
@@ -67,7 +66,7 @@ func (s stacked) checks(want Wanted) (all []linkCheck) {
 
 		tester := g.tester(s.own.shaping, want)
 		for _, k := range s.checksOn(g, want) {
-			k.tester, k.isSlow = tester, longestDelay(g.below.traffic) > slowCheck
+			k.tester = tester
 			all = append(all, k)
 		}
 	}
@@ -145,10 +144,10 @@ func measurable(sum, own cluster.Traffic) (t cluster.Traffic) {
 
 	// An effect on a share of the packets needs enough packets that arrive.
 	isCountable := func(percent, lost int) bool {
-		const packetsPerKbit, affectedMin = 1, 5
+		const affectedMin = 5
 		arriving := linkTestPacketsMax * (100 - lost) / 100
 		if sum.Bandwidth > 0 {
-			arriving = min(arriving, sum.Bandwidth*packetsPerKbit)
+			arriving = min(arriving, sum.Bandwidth) // the queue holds a second of them, at about 1 kbit each
 		}
 		return arriving*percent/100 >= affectedMin
 	}
