@@ -72,3 +72,13 @@ func TestWaitingForASilentNodeIsNoStall(t *testing.T) {
 	require.Equal(t, 2*time.Second, longestGap(early, 2*time.Second, true), "its timeout was short")
 	require.Equal(t, 2*time.Second, longestGap(late, 2*time.Second, false), "the machine may have been slow")
 }
+
+func TestAnOutageIsExplainedWithoutSenkeisOwnErrors(t *testing.T) {
+	const symptom, own = "the final reads did not end", "cannot connect to the daemon"
+	test := Test{Ended: time.Now(), Healed: Duration(2 * time.Second)}
+	test = test.withNotes([]note{{Kind: symptomNote, Text: symptom}, {Kind: problemNote, Text: own}})
+
+	property, err := servedAfterHealing(Recorded{Dir: Dir(t.TempDir()), Test: test, Workload: workloads.Register()})
+	require.NoError(t, err)
+	require.Equal(t, []string{symptom}, property.(checker.Scanned).Scanner.(expect.Served).Notes)
+}

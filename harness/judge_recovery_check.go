@@ -97,7 +97,7 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes := r.Test.Problems
+	notes := r.Test.Symptoms // the other problems may be Senkei's own, and are shown as warnings
 	silent := map[history.NodeID]time.Duration{}
 	for n, since := range r.Test.Silent {
 		silent[n] = time.Duration(since)
