@@ -34,7 +34,7 @@ func (e Expectation) checkCommits(seen runData, window history.Span) checker.Ver
 
 	// A silent client program casts doubt only on the verdict that writes failed when they should not have.
 	doubt := blame.UnclearWrite(seen.keys, from, to)
-	if e.Is == "some" {
+	if e.Is == "some" && !acknowledged {
 		doubt = seen.excuse(blame.Expectation, from, to)
 	}
 

@@ -152,11 +152,10 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 		return unknown("the run ended before %s", formatTime(window.End))
 	}
 	longest, since := seen.longestGap(window.Start, window.End)
-	doubt := seen.excuse(blame.Expectation, since, since+longest)
-	if longest > gracePeriod && doubt != "" {
-		return unknown("%s", doubt)
-	}
 	if longest > gracePeriod {
+		if doubt := seen.excuse(blame.Expectation, since, since+longest); doubt != "" {
+			return unknown("%s", doubt)
+		}
 		return violated("writes were expected to succeed all the time; none did for %s from %s on",
 			formatDelay(longest), formatTime(since))
 	}
