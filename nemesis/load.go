@@ -11,8 +11,7 @@ const (
 	// fault, all clients stop writing, so that the targets have no write in progress.
 	ReadsOnly Load = "reads"
 	// LateReads is like [ReadsOnly], but the targets get no request at all until the [Takeover]. So the first read that a
-	// deposed leader gets is one that it can only answer wrongly, and no earlier one has warned it. For the same reason,
-	// the other nodes get no request for a few seconds, as long as a target still leads.
+	// deposed leader gets is one that it can only answer wrongly, and no earlier one has warned it.
 	LateReads Load = "late-reads"
 	// StrandedWrites sends the targets a [Burst], while the other nodes get reads and a single write. A leader among the
 	// targets is thus left with the longest log. Writes stay sparse for a while after the fault, so that this log is

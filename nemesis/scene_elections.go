@@ -81,8 +81,7 @@ func readFromPausedLeader(d *Draws, startDelay Event, firstStep int) Schedule {
 // readFromBusyLeader is a shorter [readFromPausedLeader], whose pause hits the leader in the middle of its work.
 //
 // A leader with a lease steps down as soon as it wakes and looks at its timer. It serves a stale read only if the read
-// comes first, or an old acknowledgement that renews the lease. That race takes several tries, and a leader that still
-// has a write to finish loses it more often.
+// comes first, or an old acknowledgement that renews the lease. That race takes several tries.
 func readFromBusyLeader(d *Draws, startDelay Event, firstStep int) Schedule {
 	return d.pauseLeader(Events{startDelay, d.rejoined(), Write}, firstStep, "100ms")
 }

@@ -148,30 +148,3 @@ func TestNoFurtherFaultBeginsOnceASceneIsPastItsDeadline(t *testing.T) {
 	inj.Stop()
 	require.Empty(t, inj.Missed())
 }
-
-func TestLateReadsBrieflyHoldBackAllClientsWhileATargetLeads(t *testing.T) {
-	for _, test := range []struct {
-		name    string
-		leader  history.NodeID
-		at      time.Duration
-		version int
-		want    admission
-	}{
-		{"the target still leads", "n2", 3 * time.Second, 2, noRequests},
-		{"another node leads", "n3", 3 * time.Second, 2, allRequests},
-		{"the store reports no leader", "", 3 * time.Second, 2, allRequests},
-		{"the election may need a request", "n2", 6 * time.Second, 2, onlyReads},
-		{"a stored simulation", "n2", 3 * time.Second, 1, onlyReads},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			c := &watchedCluster{down: map[history.NodeID]bool{}}
-			kill := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n2"}}}
-			schedule := nemesis.Schedule{{At: time.Second, For: time.Minute, Load: nemesis.LateReads, Fault: kill}}
-			inj := NewInjector(c, silentRecorder{}, schedule, 1, func() history.NodeID { return test.leader })
-			inj.SetVersion(test.version)
-
-			require.NoError(t, New(c, silentRecorder{}, nil, inj).Run(t.Context(), test.at, func() bool { return false }))
-			require.Equal(t, test.want, inj.loads.admission("n1", test.at))
-		})
-	}
-}

@@ -40,9 +40,8 @@ const (
 
 // loads derives the clients' behaviour from the steps, which it only reads. It is all that the steering knows of the faults.
 type loads struct {
-	steps   func() []*step // the unfinished ones
-	leader  func() history.NodeID
-	version int // see Injector.SetVersion
+	steps  func() []*step // the unfinished ones
+	leader func() history.NodeID
 
 	// recoveryBegan is when the latest healing of a fault that stops nodes began.
 	recoveryBegan time.Duration
@@ -153,14 +152,6 @@ func (l *loads) admitLateReads(s *step, n history.NodeID, now time.Duration) adm
 	}
 	isStale := s.attempt.expiry.takeoverAt > 0 && now >= s.attempt.expiry.takeoverAt+lateReadsDelay
 	if s.hasTarget(n) && !isStale && s.mayHoldBack(now) {
-		return noRequests
-	}
-
-	// The other nodes may pass their clients' requests on to the old leader. Those would time out there, and still be
-	// ahead of the late reads when it wakes. The wait is brief, because some stores notice that their leader is gone
-	// only when a request needs it.
-	isEarly := now < s.attempt.injected+briefTakeoverWait
-	if l.version >= 2 && isEarly && l.awaitsElection(s, now) {
 		return noRequests
 	}
 	return l.admitReadsOnly(s, n, now)
