@@ -99,6 +99,9 @@ func (s store) isHiddenBy(o omission) bool {
 	if s.breaksAvailability() {
 		causes = append(causes, noBareMajority...)
 	}
+	if s.breaksAvailability() && s.design == fixedDesign { // it breaks its promise only when it loses its primary
+		causes = append(causes, "failover")
+	}
 
 	names := []string{o.Name}
 	if o.Name == "scenes" {
