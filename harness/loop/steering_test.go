@@ -47,6 +47,46 @@ func TestADeadNodeDoesNotUseUpSparseWrites(t *testing.T) {
 	require.Equal(t, []history.Func{history.Write, history.Write, history.Read}, sent)
 }
 
+func TestAPausedLeaderGetsAReadOnlyTransactionFirst(t *testing.T) {
+	const update, read history.Value = `[["append","k",1]]`, `[["r","k",null]]`
+	for name, test := range map[string]struct {
+		load    nemesis.Load
+		version int
+		want    []history.Value // two for the paused node, and one for another
+	}{
+		"under late reads":       {nemesis.LateReads, 2, []history.Value{read, update, update}},
+		"without a load":         {"", 2, []history.Value{update, update, update}},
+		"in a stored simulation": {nemesis.LateReads, 1, []history.Value{update, update, update}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := &watchedCluster{down: map[history.NodeID]bool{}}
+			inj := NewInjector(c, silentRecorder{}, nil, 1, func() history.NodeID { return "n2" })
+			inj.SetVersion(test.version)
+			pause := nemesis.Pause{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}
+			paused := &step{stage: inForce, attempt: &attempt{fault: pause, targets: pause.Targets.Names}}
+			paused.Fault, paused.Load = pause, test.load
+			inj.loads.steps = func() []*step { return []*step{paused} }
+
+			l := New(c, silentRecorder{}, rand.New(rand.NewPCG(1, 1)))
+			g := l.Steer(onlyTransactions{value: update}, workloads.TxnAppend(), inj, 1)
+			var sent []history.Value
+			for _, client := range []workloads.Client{{Node: "n1"}, {Node: "n1", Process: 2}, {Node: "n2", Slot: 1, Process: 1}} {
+				sent = append(sent, g.Next(workloads.View{Now: time.Second, Rand: l.rand, Free: []workloads.Client{client}}).Input.Value)
+			}
+			require.Equal(t, test.want, sent)
+		})
+	}
+}
+
+type onlyTransactions struct {
+	workloads.Generator
+	value history.Value
+}
+
+func (g onlyTransactions) Next(v workloads.View) workloads.Next {
+	return workloads.Next{Status: workloads.Ready, Client: v.Free[0], Input: history.Input{F: history.Txn, Value: g.value}}
+}
+
 type onlyWrites struct{ workloads.Generator }
 
 func (onlyWrites) Next(v workloads.View) workloads.Next {

@@ -43,6 +43,9 @@ var drawnSample = map[uint64]string{
 	// A queue loses its elements in a restart, and a lost leader leaves many dequeues without an answer.
 	2011: `no-disk,forward,2s,with-leader,5-nodes,queue,available,recover=20s,op-timeout=1s`,
 
+	// A deposed leader answers reads, and patient clients are stuck on it for most of a slow election.
+	3116: `leader-reads,refuse,8s,with-leader,5-nodes,txn-append,available,op-timeout=12s,rate=0`,
+
 	// A correct store loses a node, or drops writes while its clients are patient.
 	116: `none,refuse,8s,plain,3-nodes,queue,exit=signal,available,rate=20`,
 	790: `none,forward,300ms,with-leader,5-nodes,register,empty=-1,deletes-undescribed,drops-writes,available,recover=6s,op-timeout=12s,rate=0`,
