@@ -102,8 +102,15 @@ func TestAnEndlessAnswerIsUnclear(t *testing.T) {
 		}},
 		{"nats", "nats: k", func(conn net.Conn) {
 			_, _ = io.WriteString(conn, `INFO {"max_payload":1024}`+"\r\n")
-			reply(conn, "PONG\r\n")
-			reply(conn, "MSG k 1 99000000\r\n")
+
+			// The client may send its subscription apart from the request. A message that came before the request would
+			// rightly make the operation fail.
+			for lines := bufio.NewScanner(conn); lines.Scan() && !strings.Contains(lines.Text(), "PUB k "); {
+				if lines.Text() == "PING" {
+					_, _ = io.WriteString(conn, "PONG\r\n")
+				}
+			}
+			_, _ = io.WriteString(conn, "MSG k 1 99000000\r\n")
 			repeatTo(conn, block)
 		}},
 	} {
