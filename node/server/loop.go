@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -60,6 +61,10 @@ func (s *Server) loop(ctx context.Context) error {
 			r.add(replica.Tick{}, 0)
 		case <-backlog:
 		}
+
+		// The first input wakes the loop ahead of the handlers that are ready to run. If they go first, their requests
+		// share this iteration's messages and its write to the disk.
+		runtime.Gosched()
 		s.drain(&r, ticker.C)
 		s.execute(s.replica.Step(s.now(), r.inputs...))
 		s.publish()
