@@ -17,7 +17,7 @@ import (
 
 // A plan's version must be raised whenever its meaning changes. It is also the harness.Test.LoopVersion by which its
 // faults are played. A generated plan has planVersion, so that its seed keeps its course. One with a user's schedule has
-// planVersionMax.
+// the lowest version that can play it.
 //
 // Plans are stored in failure.json files, and files from earlier releases must stay readable (see
 // docs/compatibility.md). So the JSON names in this file must not change.
