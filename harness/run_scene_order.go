@@ -22,7 +22,7 @@ const lockScene = "kill-leader-hold-locks"
 const (
 	pauseScene  = "pause-leader-reads"
 	pausesMax   = 5
-	pauseBudget = 12 * time.Second
+	pauseBudget = 15 * time.Second
 )
 
 // needsPlay reports whether a default run with the workload w needs a scene that has had so many plays. It needs the basic

@@ -83,7 +83,14 @@ func readFromPausedLeader(d *Draws, startDelay Event, firstStep int) Schedule {
 // A leader with a lease steps down as soon as it wakes and looks at its timer. It serves a stale read only if the read
 // comes first, or an old acknowledgement that renews the lease. That race takes several tries.
 func readFromBusyLeader(d *Draws, startDelay Event, firstStep int) Schedule {
-	return d.pauseLeader(Events{startDelay, d.rejoined(), Write}, firstStep, "100ms")
+	s := d.pauseLeader(Events{startDelay, d.rejoined(), Write, "200ms"}, firstStep, "100ms")
+
+	// Acknowledgements are on their way only if the clients go on until the leader is frozen. The isolation that follows
+	// brings the late reads.
+	if isIsolated := len(s) > 1; isIsolated {
+		s[0].Load = ""
+	}
+	return s
 }
 
 // pauseLeader pauses the leader after the given events, until its successor has accepted some writes. The old leader stays

@@ -63,3 +63,24 @@ func TestOnlyNodesThatAreDownTogetherSwapAddresses(t *testing.T) {
 	_, err := Restart{Targets: leader, Addresses: SwapAddresses}.Bind(View{Nodes: nodes(3), Leader: "n1"})
 	require.ErrorIs(t, err, errLoneSwap)
 }
+
+func TestOnlyTheFirstPauseOfTheDefaultWaitsForAnIdleLeader(t *testing.T) {
+	mix, err := FindMix(DefaultMix)
+	require.NoError(t, err)
+	loadsOfPauses := func(skip ...string) (loads []Load) {
+		p := Profile{Nodes: nodes(3), Kinds: Kinds(), Skip: skip, Duration: time.Minute}
+		s, err := mix.Plan(rand.New(rand.NewPCG(1, 3)), p)
+		require.NoError(t, err)
+		for _, step := range s {
+			if _, isPause := step.Fault.(Pause); isPause && SceneName(step.Scene) == pauseScene {
+				loads = append(loads, step.Load)
+			}
+		}
+		return loads[:1+shortPauses]
+	}
+
+	require.Equal(t, []Load{LateReads, "", "", "", ""}, loadsOfPauses())
+
+	// Without a partition, no other step could bring the late reads.
+	require.Equal(t, slices.Repeat([]Load{LateReads}, 1+shortPauses), loadsOfPauses("partition"))
+}

@@ -87,9 +87,7 @@ func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
 	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 7, 5: 9, 7: 9} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			// About one seed in four misses a situation, mostly because the follower that lags gets a snapshot.
-			test := newSceneTest(nemesis.DefaultMix, nodes, time.Minute)
-			test.Seed = 3
-			r, _ := playTest(t, test, 250*time.Millisecond)
+			r := playProfile(t, nemesis.DefaultMix, nodes, time.Minute, 250*time.Millisecond)
 			require.Empty(t, r.Warnings())
 
 			// Whether the two survivors of three nodes campaign at once is a matter of luck. See the next test.
