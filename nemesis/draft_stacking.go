@@ -26,6 +26,16 @@ func (f *scheduleFile) mayStack(a, b Fault) bool {
 	return !avoidsOthers && !(flaps1 && flaps2)
 }
 
+// describeSum says how two packet faults combine on a link; see addTraffic.
+func describeSum(a, b Fault) string {
+	_, resets1 := a.(Reset)
+	_, resets2 := b.(Reset)
+	if resets1 || resets2 {
+		return "the reset hides all other effects"
+	}
+	return "their effects add up"
+}
+
 // markStacked sets Route.OnTop in the steps of s that may shape a link at the same time. Both steps of such a pair get
 // it, because either may be the later one: a step can wait for its targets.
 func (f *scheduleFile) markStacked(s Schedule) {
@@ -52,7 +62,7 @@ func (f *scheduleFile) markStacked(s Schedule) {
 				continue
 			}
 			if d, other := draftOf(later), draftOf(earlier); !isExplained && d != other {
-				d.remark(fmt.Sprintf("where it meets the fault of line %d, their effects add up", other.line()))
+				d.remark(fmt.Sprintf("where it meets the fault of line %d, %s", other.line(), describeSum(a.Fault, b.Fault)))
 			}
 			onTop[earlier], onTop[later], isExplained = true, true, true
 		}
