@@ -24,7 +24,7 @@ var (
 )
 
 func cutOffError(cause string, limit int) *unclearError {
-	return &unclearError{why: "the answer was cut off", answer: fmt.Sprintf("%s %d MiB", cause, limit>>20)}
+	return &unclearError{why: "Senkei cut the answer off at its own limit", answer: fmt.Sprintf("%s %d MiB", cause, limit>>20)}
 }
 
 // arrivingBytes is the sum of all answerMeters, without their free bytes.
