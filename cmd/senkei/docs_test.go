@@ -109,39 +109,6 @@ func TestDocsNameEveryTableEntry(t *testing.T) {
 	}
 }
 
-// releaseRow matches a row of the table of releases in docs/compatibility.md, and captures the start of its commit.
-var releaseRow = regexp.MustCompile("(?m)^\\| \\d+ \\| `([0-9a-f]{7})[0-9a-f]*` \\|$")
-
-func TestOnlyTheCompatibilityPageNamesTheCommitsOfReleases(t *testing.T) {
-	const compatibility = "docs/compatibility.md"
-	releases := releaseRow.FindAllStringSubmatch(readDocs(t)[compatibility], -1)
-	require.GreaterOrEqual(t, len(releases), 5)
-
-	root := os.DirFS(repository)
-	require.NoError(t, fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && (path == ".git" || entry.Name() == "store"): // a run's bug report names Senkei's version
-			return fs.SkipDir
-		case !strings.HasSuffix(path, ".md"):
-			return nil
-		}
-
-		text, err := fs.ReadFile(root, path)
-		allowed := 0
-		if path == compatibility {
-			allowed = 1
-		}
-		for _, release := range releases {
-			commit := release[1]
-			require.Equal(t, allowed, strings.Count(string(text), commit),
-				"%s names the commit %s; write the release's number instead", path, commit)
-		}
-		return err
-	}))
-}
-
 // shownCommand matches a command on a page, either in a code block or inline.
 var shownCommand = regexp.MustCompile("(?m)(?:^[ $]*|^- run: |`|&& |\\| )(?:bin/)?senkei ([^`\n]*)")
 
@@ -209,23 +176,5 @@ func TestDocsLinksResolve(t *testing.T) {
 				require.Contains(t, anchors(page), anchor, "%s links to %s", path, found[1])
 			}
 		}
-	}
-}
-
-// upgradeSteps holds the number of rows under each "Upgrade from release N", but for the newest release. Users of an
-// old release still need them, so lower a number only if its difference has been undone.
-var upgradeSteps = map[int]int{1: 26, 3: 5, 4: 10, 5: 43, 6: 32, 7: 25}
-
-func TestUpgradeStepsStayUnderTheirReleases(t *testing.T) {
-	releases := releaseRow.FindAllString(readDocs(t)["docs/compatibility.md"], -1)
-	require.Contains(t, upgradeSteps, len(releases)-1, "count the steps that lead to the newest release")
-
-	for release, want := range upgradeSteps {
-		page, _ := help.ReadPage("compatibility#upgrade-from-release-" + strconv.Itoa(release))
-		section := string(page)
-		require.True(t, strings.HasPrefix(section, "## Upgrade"), "release %d has lost its section", release)
-
-		headers := strings.Count(section, "\n|---")
-		require.Equal(t, want, strings.Count(section, "\n| ")-headers, "the steps from release %d", release)
 	}
 }

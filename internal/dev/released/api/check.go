@@ -18,7 +18,7 @@ import (
 //
 // The file accepted.txt lists the incompatibilities that are tolerated. Add an entry in one case only: two
 // releases gave the same name different meanings, so no code can match both. Each entry also needs an upgrade
-// step in docs/compatibility.md.
+// step in docs/upgrading.md.
 
 const (
 	acceptedFile    = "accepted.txt"
