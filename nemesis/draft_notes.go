@@ -18,7 +18,8 @@ func (d *draft) remark(text string) {
 	}
 }
 
-// notes returns a note for each step that has a remark or a borrowed word, and for each that overtakes an earlier one.
+// notes returns a note for each step that has a remark or a borrowed word, and for each that does not wait for an earlier
+// one as its author may expect.
 func (f *scheduleFile) notes() []string {
 	var notes []string
 	var order stepOrder

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// This file finds the steps of a handwritten schedule that overtake an earlier one. All steps wait from the start of the
-// run, whereas many authors take "after" to count from the step above.
+// This file finds the steps of a handwritten schedule that overtake or interrupt an earlier one. All steps wait from the
+// start of the run, whereas many authors take "after" to count from the step above.
 
 // stepOrder follows the steps of a schedule in their written order.
 type stepOrder struct {
@@ -20,14 +20,20 @@ type stepOrder struct {
 	dependsOnEvents bool // meantEnd is unknown
 }
 
-// add takes in the next step, and returns a note if it overtakes an earlier one.
+// add takes in the next step, and returns a note if it overtakes or interrupts an earlier one.
 func (o *stepOrder) add(d *draft) (note string) {
 	waits, start := d.waits(), o.earliestStart(d)
 	onlyPauses := len(waits) > 0 && !slices.ContainsFunc(waits, func(e Event) bool { return !isPause(e) })
 
-	// Equal times are the typical chain of "after: 2s". A step that also waits for an event begins a little later.
 	if o.last != nil && len(waits) > 0 && !slices.ContainsFunc(waits, needsFault) {
-		if latest := o.starts[o.last.number-1]; start < latest || start == latest && onlyPauses {
+		// Equal times are the typical chain of "after: 2s". A step that also waits for an event begins a little later.
+		latest := o.starts[o.last.number-1]
+		overtakes := start < latest || start == latest && onlyPauses
+
+		// A fault that begins with the run is a background for the others, and counting from its start changes nothing.
+		interrupts := onlyPauses && latest > 0 && (start < latest+o.last.For || d.endsFault)
+
+		if overtakes || interrupts {
 			note = fmt.Sprintf("line %d does not wait for line %d, because `after` counts from the start of the run: "+
 				"to count from the previous step, write `%s`", d.line(), o.last.line(), o.correction(d, onlyPauses))
 		}

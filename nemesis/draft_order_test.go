@@ -26,10 +26,12 @@ func TestAfterHasOneMeaningAndOneNoteInEverySpelling(t *testing.T) {
 	}
 }
 
-func TestOnlyAStepThatOvertakesAnotherGetsANote(t *testing.T) {
+func TestOnlyAStepThatOvertakesOrInterruptsAnotherGetsANote(t *testing.T) {
 	const kill, pause = "for: 2s, fault: kill, targets: n1; ", ", for: 1s, fault: pause, targets: n2"
 	for _, c := range []struct{ before, start, correction string }{
 		{"after: 2s, " + kill, "after: 2s", "at: 6s"},
+		{"at: 3s, " + kill, "after: 4s", "at: 9s"},
+		{"at: 3s, " + kill, "after: 4", "at: 9s"},
 		{"at: 3s, " + kill, "after: write", "after: [step 1 ends, write]"},
 		{"at: 3s, " + kill, "after: [1s, rejoined]", "after: [step 1 ends, 1s, rejoined]"},
 		{"at: 3s, fault: kill, targets: n1; ", "after: write", "after: [step 1 holds, write]"},
@@ -40,8 +42,10 @@ func TestOnlyAStepThatOvertakesAnotherGetsANote(t *testing.T) {
 		{"at: 1s, " + kill + "after: [step 1 ends, 1s], " + kill, "after: 3s", "after: [step 2 ends, 3s]"},
 
 		{"", "after: 2s", ""},
-		{"at: 3s, " + kill, "after: 4s", ""},
-		{"at: 3s, " + kill, "after: 4", ""},
+		{"at: 3s, " + kill, "after: 5s", ""},
+		{"at: 3s, " + kill, "after: 5", ""},
+		{"at: 0s, " + kill, "after: 1s", ""},
+		{"at: 3s, " + kill, "at: 4s", ""},
 		{"at: 3s, " + kill, "at: 1s", ""},
 		{"at: 3s, " + kill, "at: 1s, after: write", ""},
 		{"at: 3s, " + kill, "after: new-leader", ""},
@@ -62,4 +66,15 @@ func TestOnlyAStepThatOvertakesAnotherGetsANote(t *testing.T) {
 		}
 		require.Equal(t, c.correction, correction, steps)
 	}
+}
+
+func TestARestartThatCutsAKillShortGetsANote(t *testing.T) {
+	const kill = "at: 2s, fault: kill, targets: n1; "
+	_, notes, err := readWithNotes(minuteOnFiveNodes(), kill+"after: 3s, fault: restart, targets: n1")
+	require.NoError(t, err)
+	require.Contains(t, strings.Join(notes, "\n"), "to count from the previous step, write `at: 5s`")
+
+	_, notes, err = readWithNotes(minuteOnFiveNodes(), kill+"at: 3s, fault: restart, targets: n1")
+	require.NoError(t, err)
+	require.NotContains(t, strings.Join(notes, "\n"), "does not wait")
 }
