@@ -19,13 +19,16 @@ const (
 )
 
 var (
-	errLongAnswer      = cutOffError("it exceeds", maxResponseBytes)
-	errManyLongAnswers = cutOffError("the unfinished answers exceed", maxArrivingBytes)
+	errLongAnswer = &unclearError{
+		why: reasonCutOff, answer: fmt.Sprintf("it exceeds %d MiB", maxResponseBytes>>20),
+	}
+	errManyLongAnswers = &unclearError{
+		why: reasonCutOff, answer: fmt.Sprintf("the unfinished answers exceed %d MiB", maxArrivingBytes>>20),
+		advice: "if answers are meant to be that long, lower --rate or --clients",
+	}
 )
 
-func cutOffError(cause string, limit int) *unclearError {
-	return &unclearError{why: "Senkei cut the answer off at its own limit", answer: fmt.Sprintf("%s %d MiB", cause, limit>>20)}
-}
+const reasonCutOff = "Senkei cut the answer off at its own limit"
 
 // arrivingBytes is the sum of all answerMeters, without their free bytes.
 var arrivingBytes atomic.Int64
