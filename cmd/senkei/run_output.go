@@ -103,7 +103,7 @@ func (p runPrinter) Startup(line string) { p.meter.PrintPermanent("  " + line) }
 
 func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
 
-func (p runPrinter) Finished(int64) { p.meter.Finish() }
+func (p runPrinter) Finished(int64) { p.meter.Erase() }
 
 // nextTest returns the one change that would test most after the valid run of t, as a command or as a sentence. That is
 // the recommended remedy of the gravest omission, or else a search.

@@ -125,7 +125,7 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 
 	meter := terminal.NewRunProgress(out, time.Duration(t.Time))
 	err = maelstrom.Run(ctx, t, settings, schedule, dir, f.hooks(meter))
-	meter.Finish()
+	meter.Erase()
 
 	// If a node failed, that is the outcome. The history so far is checked only so that the run has a report.
 	if errors.As(err, new(maelstrom.NodeError)) {

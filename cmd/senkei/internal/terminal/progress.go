@@ -164,7 +164,7 @@ func ShowCheckProgress(ctx context.Context, out io.Writer) (context.Context, *Te
 func (p *TemporaryLine) Write(text []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.end(EraseSequence)
+	p.erase()
 	return p.Out.Write(text)
 }
 

@@ -43,18 +43,11 @@ func (l *StatusLine) Redraw(text string) {
 // EraseSequence is the control sequence that returns to the start of the line and clears it.
 const EraseSequence = "\r\x1b[K"
 
-// Finish ends the current line, leaving it on screen.
-func (l *StatusLine) Finish() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.end("\n")
-}
-
 // PrintPermanent prints a line that later redraws do not overwrite.
 func (l *StatusLine) PrintPermanent(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.end(EraseSequence)
+	l.erase()
 	fmt.Fprintln(l.out, WrapLine(textfmt.Escape(text), l.Width))
 }
 
@@ -62,12 +55,13 @@ func (l *StatusLine) PrintPermanent(text string) {
 func (l *StatusLine) Erase() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.end(EraseSequence)
+	l.erase()
 }
 
-func (l *StatusLine) end(with string) {
+// erase clears the current line, if one is drawn. l.mu must be held.
+func (l *StatusLine) erase() {
 	if l.drawn {
-		fmt.Fprint(l.out, with)
+		fmt.Fprint(l.out, EraseSequence)
 		l.drawn = false
 	}
 }
