@@ -47,12 +47,59 @@ func (f *runFlags) printPlan(cmd *cobra.Command) error {
 	for _, note := range preview.Notes {
 		fmt.Fprintln(out, note)
 	}
-	if err := printSteps(terminal.AsCode(out), preview.Schedule, time.Duration(preview.Test.Time)); err != nil {
-		return err
+
+	// A profile of several scenes has about a hundred steps, which the user did not write. Its scenes say more.
+	scenes := scenesOf(preview.Schedule)
+	listsScenes := len(scenes) > 1 && f.ScheduleFile == "" && !cli.IsVerbose(cmd)
+	if listsScenes {
+		printScenes(out, scenes)
+	} else {
+		if err := printSteps(terminal.AsCode(out), preview.Schedule, time.Duration(preview.Test.Time)); err != nil {
+			return err
+		}
+		printStepCaveats(out, preview.Schedule)
 	}
-	printPlanCaveats(out, preview)
+
+	if preview.Obstacle != nil {
+		fmt.Fprintf(out, "This machine would refuse the run: %v\n", preview.Obstacle)
+	}
 	terminal.PrintLine(terminal.AsCode(out), "Nothing was started. To play this plan:  %s", preview.Test.Replay)
 	return nil
+}
+
+// scenesOf returns the scenes of s, each once, in the order in which they first come. It returns nil if s has a step outside
+// the built-in scenes.
+func scenesOf(s nemesis.Schedule) []nemesis.Mix {
+	var scenes []nemesis.Mix
+	for _, i := range playOrder(s) {
+		scene, isBuiltIn := nemesis.Kinds().FindScene(s[i].Scene)
+		if !isBuiltIn {
+			return nil
+		}
+
+		isListed := slices.ContainsFunc(scenes, func(m nemesis.Mix) bool { return m.Name == scene.Name })
+		if !isListed {
+			scenes = append(scenes, scene)
+		}
+	}
+	return scenes
+}
+
+// printScenes prints a line for each scene.
+func printScenes(out io.Writer, scenes []nemesis.Mix) {
+	width := 0
+	for _, scene := range scenes {
+		width = max(width, len(nemesis.SceneName(scene.Name)))
+	}
+
+	fmt.Fprintln(out)
+	for _, scene := range scenes {
+		fmt.Fprintf(terminal.AsCode(out), "%-*s  %s\n", width, nemesis.SceneName(scene.Name), scene.Summary)
+	}
+	fmt.Fprintln(out)
+
+	terminal.PrintLine(out, "Each line is a scene: a short sequence of faults, which may come several times. It waits until the "+
+		"store serves again, so the run may not reach them all. --verbose lists every fault.")
 }
 
 // printSteps prints a table of the steps, for a run that ends at the given time.
@@ -163,26 +210,23 @@ func describeStep(s nemesis.Step) string {
 	return strings.Join(parts, "; ")
 }
 
-// printPlanCaveats says which parts of the plan are decided only during the run, and why this machine cannot play it.
-func printPlanCaveats(out io.Writer, p runsetup.Preview) {
-	if slices.ContainsFunc(p.Schedule, func(s nemesis.Step) bool { return s.Scene != "" }) {
+// printStepCaveats says which parts of the steps are decided only during the run.
+func printStepCaveats(out io.Writer, steps nemesis.Schedule) {
+	if slices.ContainsFunc(steps, func(s nemesis.Step) bool { return s.Scene != "" }) {
 		terminal.PrintLine(out, "A scene waits until the store serves again, so the run may not reach them all. Once each scene "+
 			"has been played, the run prefers those that still show something new.")
 	}
-	if slices.ContainsFunc(p.Schedule, func(s nemesis.Step) bool { return s.Written > 0 }) {
+	if slices.ContainsFunc(steps, func(s nemesis.Step) bool { return s.Written > 0 }) {
 		terminal.PrintLine(out, "Some lines of the schedule need several steps, such as turns or a clock that jumps back. The "+
 			"further steps are numbered after the file's own.")
 	}
-	if len(p.Schedule.Kinds()) > 0 {
+	if len(steps.Kinds()) > 0 {
 		terminal.PrintLine(out, "Targets such as leader or one become nodes when their step begins.")
 	}
-	if slices.ContainsFunc(p.Schedule, hasStepTargets) {
+	if slices.ContainsFunc(steps, hasStepTargets) {
 		terminal.PrintLine(out, "The target step-N means the nodes that step N hit, and but-step-N spares them: follower-but-step-N "+
 			"is one other follower, half-but-step-N is half of the followers, and all-but-step-N is all other "+
 			"nodes that can lead.")
-	}
-	if p.Obstacle != nil {
-		fmt.Fprintf(out, "This machine would refuse the run: %v\n", p.Obstacle)
 	}
 }
 

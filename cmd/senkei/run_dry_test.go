@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,6 +40,25 @@ func TestADryRunPrintsThePlanAndLeavesNothing(t *testing.T) {
 		require.Len(t, entries, 1)
 	})
 	golden.Equal(t, "dry_run", stdout)
+}
+
+func TestADryRunOfTheDefaultFitsOnOneScreen(t *testing.T) {
+	dryRun := func(flags ...string) string {
+		code, stdout, stderr := senkei(append(strings.Fields("run --dry-run --runtime docker --seed 1"), flags...)...)
+		require.Zero(t, code, stderr)
+		return stdout
+	}
+
+	brief := dryRun()
+	require.LessOrEqual(t, strings.Count(brief, "\n"), 24)
+
+	scenes := regexp.MustCompile(`scene ([\w-]+):`).FindAllStringSubmatch(dryRun("--verbose"), -1)
+	require.NotEmpty(t, scenes)
+	for _, scene := range scenes {
+		require.Equal(t, 1, strings.Count(brief, "\n"+scene[1]+" "), scene[1])
+	}
+
+	require.Contains(t, dryRun("--profile", "kill-all-twice"), "kill all", "a single scene shows its steps")
 }
 
 func TestADryRunRefusesAScheduleAsARunDoes(t *testing.T) {
