@@ -51,7 +51,14 @@ func requireShortVerdict(t *testing.T, code int, output string) {
 	t.Helper()
 	shown := shownLines(output)
 	require.Regexp(t, "^"+[]string{"VALID", "INVALID", "UNKNOWN"}[code], shown[0], output)
-	require.LessOrEqual(t, len(shown), []int{5, 12, 12}[code], output)
+
+	// A pass lists its faults even if its other lines use up the limit.
+	limit := []int{5, 12, 12}[code]
+	if code == 0 && strings.Contains(output, "\nFaults: ") {
+		limit++
+	}
+	require.LessOrEqual(t, len(shown), limit, output)
+
 	require.NotContains(t, output, "…")
 	if code == cli.ExitInvalid {
 		require.Regexp(t, `(?m)^(Reproduce|For a report): senkei `, output)

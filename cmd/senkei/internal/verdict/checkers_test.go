@@ -45,6 +45,27 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 	}
 }
 
+func TestAValidVerdictListsItsFaultsEvenIfPorcupineNeedsALine(t *testing.T) {
+	v := OfResult(runcommand.Checked{Result: harness.Result{
+		Verdict: "valid",
+		Checks: checker.Verdict{
+			Status: checker.Valid, Summary: "the history is linearizable, the replicas agree, and every expectation was met",
+		},
+		Porcupine: &harness.SecondOpinion{
+			Summary: "Porcupine and Senkei's checker agree on 2,236 of 2,238 keys", Keys: 2238, Accepted: 2236,
+			Unfinished: []string{"k1", "k2"},
+		},
+		Counts: loop.Counts{OK: 929_195, Failed: 11_430, Unknown: 1072}, Duration: harness.Duration(10 * time.Minute),
+		Faults: map[string]int{"kill": 7}, Report: "report.html",
+	}})
+	v.AddCode(RankLink, "Try more", "senkei hunt")
+
+	var out strings.Builder
+	v.Print(&out, false)
+	require.Contains(t, out.String(), "\nPorcupine and Senkei's checker agree")
+	require.Contains(t, out.String(), "\nFaults: 7 kill")
+}
+
 func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
 	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
 	v := OfResult(runcommand.Checked{Result: harness.Result{

@@ -109,9 +109,6 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 	if len(c.Faults) == 0 {
 		text += describeEvents(c.Result)
 	}
-	if count := report.CountSituations(c.Situations); count != "" {
-		text += "; saw " + count
-	}
 	if c.Reading != "" {
 		text += "; " + c.Reading
 	}
@@ -120,11 +117,16 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 		importance = RankFigure
 	}
 	v.Add(importance, "%s", text)
+	// A pass is worth only as much as its faults, so no other paragraph may take their line.
 	if v.Status == checker.Valid {
-		importance = RankExplanation
+		importance = RankProof
 	}
 	if len(c.Faults) > 0 {
 		v.Add(importance, "Faults: %s%s", FormatFaultCounts(c.Faults), describeEvents(c.Result))
+	}
+
+	if count := report.CountSituations(c.Situations); count != "" {
+		v.Add(RankVerbose, "The run saw %s that Raft has rules for.", count)
 	}
 	for _, s := range c.Situations {
 		v.Add(RankVerbose, "  %s: %s", s.Summary, s.Outcome())

@@ -40,7 +40,7 @@ const (
 	RankGroups                  // the symptoms, however many; they stand above the verdict
 	RankLink                    // the report and the next command; always printed, and never abridged
 	RankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
-	RankProof                   // the operations of a violation; always printed, beyond the limit if need be
+	RankProof                   // the operations of a violation, or the faults of a pass; always printed, beyond the limit if need be
 	RankFact                    // what a failed run recorded; abridged, and skipped if it does not fit
 	RankExplanation             // printed in order while there is room
 	RankFigure                  // likewise, in the room that is left
