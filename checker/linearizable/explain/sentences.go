@@ -68,7 +68,7 @@ func AboutFaults(e checker.Core) []string {
 		}
 	}
 	if last != nil {
-		sentences = append(sentences, fmt.Sprintf("The healing of the %s began %s the %s.",
+		sentences = append(sentences, fmt.Sprintf("The nemesis began to undo the %s %s the %s.",
 			faultName(*last), textfmt.RelativeTime(e.Culprit.Start-last.End, "before"), e.Culprit.In.F.Noun()))
 	}
 	if len(sentences) == 0 {
