@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -19,9 +18,9 @@ import (
 // This file implements the "bugs" command. It measures how soon "senkei sim" finds bugs that other projects have fixed.
 
 type bugBench struct {
-	senkei, module, dir, page string
-	budget                    time.Duration
-	firstSeeds                []uint
+	senkei, module, dir string
+	budget              time.Duration
+	firstSeeds          []uint
 }
 
 func bugsCommand(opts *options) *cobra.Command {
@@ -50,10 +49,7 @@ func bugsCommand(opts *options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := opts.show(result); err != nil || len(names) > 0 {
-				return err
-			}
-			return result.replaceTable(b.page)
+			return opts.show(result)
 		},
 	}
 	cache, _ := os.UserCacheDir()
@@ -62,7 +58,6 @@ func bugsCommand(opts *options) *cobra.Command {
 	set.StringVar(&b.module, "module", "internal/dev/bench", "the directory of this module")
 	set.StringVar(&b.dir, "dir", filepath.Join(cmp.Or(cache, os.TempDir()), "senkei-bench-bugs"),
 		"the directory for modules, results and runs; remove it to measure anew")
-	set.StringVar(&b.page, "page", "docs/performance.md", "the page whose table is replaced, unless bugs are named")
 	set.DurationVar(&b.budget, "budget", 10*time.Minute, "the CPU time for each search")
 	set.UintSliceVar(&b.firstSeeds, "from", nil,
 		"search only the affected versions, once from each of these seeds, and print the geometric mean of the times")
@@ -159,21 +154,4 @@ func (r bugsResult) print(w io.Writer) {
 		}
 	}
 	fmt.Fprintf(w, "| **found in the affected version only** | **%d of %d** | |\n", score, len(r))
-}
-
-var bugTable = regexp.MustCompile(`(?ms)^### Go stores$.*?^(\| bug \|.*?\n)\n`)
-
-// replaceTable replaces the table of bugs in the page's section on Go stores.
-func (r bugsResult) replaceTable(page string) error {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		return err
-	}
-	at := bugTable.FindSubmatchIndex(text)
-	if at == nil {
-		return fmt.Errorf("%s has no table of bugs under Go stores", page)
-	}
-	var table strings.Builder
-	r.print(&table)
-	return os.WriteFile(page, slices.Concat(text[:at[2]], []byte(table.String()), text[at[3]:]), 0o644)
 }

@@ -58,23 +58,20 @@ func TestASearchGoesPastOtherFailuresAndIsSaved(t *testing.T) {
 	require.DirExists(t, outcome.Found.Dir)
 }
 
-func TestOnlyTheTableOfBugsIsReplaced(t *testing.T) {
-	const before, after = "| bug |\n\n### Go stores\n\n| store |\n\n", "\nText.\n\n| bug |\n\n"
-	page := filepath.Join(t.TempDir(), "page.md")
-	require.NoError(t, os.WriteFile(page, []byte(before+"| bug | old |\n| row |\n"+after), 0o644))
+func TestABugScoresOnlyIfItsFixedVersionIsClean(t *testing.T) {
 	found := bugOutcome{Version: "1", Found: &sighting{CPU: time.Second}}
 	missed := bugOutcome{Version: "2", Searched: time.Minute}
 	result := bugsResult{{"a", found, missed}, {"b", found, found}, {"c", missed, bugOutcome{Version: "3"}}}
-	require.NoError(t, result.replaceTable(page))
-	text, err := os.ReadFile(page)
-	require.NoError(t, err)
-	require.Equal(t, before+`| bug | affected version | fixed version |
+
+	var table strings.Builder
+	result.print(&table)
+	require.Equal(t, `| bug | affected version | fixed version |
 |---|---|---|
 | a | 1: found after 1 s | 2: not in 60 s |
 | b | 1: found after 1 s | 1: found after 1 s |
 | c | 2: not in 60 s | 3: not tried |
 | **found in the affected version only** | **1 of 3** | |
-`+after, string(text))
+`, table.String())
 }
 
 func TestASearchThatFoundNothingMakesTheMeanALowerBound(t *testing.T) {
