@@ -16,7 +16,8 @@ type Basics struct {
 	Failover bool
 	// UnreportedLeader is set if the store names no leader, but has stopped serving when only some nodes were away.
 	UnreportedLeader bool
-	// LongestWait is the longest time for which such a fault was in force without a failover.
+	// LongestWait is the longest time for which the leader was away without a failover. If the store names no leader, any
+	// absent node may have been it.
 	LongestWait time.Duration
 	// LongestOutage is the longest time between two acknowledged writes.
 	LongestOutage time.Duration
@@ -48,6 +49,8 @@ type absence struct {
 	from   time.Duration
 	away   []history.NodeID // those without a majority
 	leader history.NodeID   // the reported leader that a fault has hit, if any
+	// isLeaderOnlySlow is set if that leader keeps its majority, as under a delay. Nobody need take over from it.
+	isLeaderOnlySlow bool
 	// isOnlyCause is set if nothing else explains a pause of the service: the whole cluster served just before, and the
 	// other nodes have no faults.
 	isOnlyCause bool
@@ -99,6 +102,7 @@ func (t *Tracker) noteAbsence(inForce nemesis.Schedule, now time.Duration) {
 		*a = absence{from: now, away: away, leader: leader, isOnlyCause: len(a.away) == 0 && a.isServed}
 	}
 	a.isOnlyCause = a.isOnlyCause && areWhole
+	a.isLeaderOnlySlow = leader != "" && t.hasMajority(leader)
 }
 
 // touches reports whether d includes node n, its disk or one of its links.
@@ -121,7 +125,7 @@ func (t *Tracker) noteWait(now time.Duration) {
 	switch {
 	case serves && hasSuccessor:
 		b.Failover = true
-	case !a.isServed:
+	case !a.isServed && !a.isLeaderOnlySlow:
 		b.LongestWait = max(b.LongestWait, now-a.from)
 	}
 }

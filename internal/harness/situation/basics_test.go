@@ -62,6 +62,18 @@ func TestADelayHoldsALeaderOnlyUntilItIsKilled(t *testing.T) {
 	assert.False(t, basicsOf(true, delayAndKill, only(delay), elected, write).Failover)
 }
 
+func TestNobodyWaitsForATakeoverFromASlowLeader(t *testing.T) {
+	delay := nemesis.Delay{Route: nemesis.Route{Targets: nodes("n1")}, Delay: nemesis.Duration(time.Second)}
+	assert.Zero(t, basicsOf(true, only(delay), failsToWrite("n3"), heal).LongestWait)
+
+	// Of two nodes, a partition leaves neither with a majority.
+	pair := NewTracker(Setup{Nodes: fiveNodes[:2], ReportsLeader: true})
+	for i, happen := range []event{leads("n1", 1), succeeds(history.Write, "n1"), isolate("n1"), heal} {
+		happen(pair, time.Duration(i+1)*time.Second)
+	}
+	assert.Equal(t, time.Second, pair.Basics().LongestWait)
+}
+
 func TestWithoutAReportedLeaderAFailoverShowsInTheService(t *testing.T) {
 	fail, write := failsToWrite("n3"), succeeds(history.Write, "n3")
 	assert.True(t, basicsOf(false, isolate("n1"), fail, write).Failover)
