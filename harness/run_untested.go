@@ -49,6 +49,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 	if !t.HasOnlyProgram() {
 		ended.Clients, ended.ClientsMin = t.Clients, t.clientsMin()
 		ended.UsesRegisters = p.Workload.Object == history.OnRegister
+		ended.SendsDeletes = slices.Contains(slices.Concat(p.Workload.Functions, t.With), history.Delete)
 	}
 
 	if !ended.ReportsSnapshots && nodelog.InstalledSnapshot.Find(r.dir.files(), t.Nodes, nil) != "" {

@@ -105,32 +105,26 @@ func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
 
 func (p runPrinter) Finished(int64) { p.meter.Erase() }
 
-// nextTest returns the one change that would test most after the valid run of t, as a command or as a sentence. That is
-// the recommended remedy of the gravest omission, or else a search.
+// nextTest returns the command that would test most after the valid run of t. That is the recommended remedy of the gravest
+// omission, or else a search.
 func nextTest(cmd *cobra.Command, t harness.Test) string {
-	// A seed of the profile mixed leaves most kinds of fault to the other seeds. A simulated schedule also gains most from
-	// more seeds, unless its faults are too short for any of them.
-	runtime := traits.Of(t.Runtime)
-	hasSchedule := cmd.Flags().Changed("schedule")
-	isOneOfMany := runtime.SimulatesPrograms() && (hasSchedule || t.Profile == nemesis.MixedProfile)
-
 	for _, o := range t.NotTested {
-		isTooShort := hasSchedule && o.Name == untested.Failover && len(o.Flags) == 0
-		switch {
-		case !o.Recommended || isOneOfMany && !isTooShort:
-		case len(o.Flags) > 0:
+		if o.Recommended {
 			return runcommand.CommandWith(cmd.Flags(), o.Flags)
-		default:
-			return o.Advice
 		}
 	}
 
-	if runtime.VirtualClock {
+	needed := untested.SearchFlags(t.NotTested)
+	if traits.Of(t.Runtime).VirtualClock {
 		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule")
-		return cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).String() + "  # a hundred seeds"
+		sweep := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).Args(needed...)
+		if cmd.Flags().Changed("schedule") { // it may name any node of this cluster
+			sweep = sweep.Flag("nodes", len(t.Nodes))
+		}
+		return sweep.String() + "  # a hundred seeds"
 	}
 
-	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...)
+	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...).Args(needed...)
 	if cmd.Flags().Changed("runtime") {
 		hunt = hunt.Flag("runtime", t.Runtime)
 	}

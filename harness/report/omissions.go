@@ -1,8 +1,9 @@
 package report
 
 import (
-	"fmt"
 	"strings"
+
+	"senkei/internal/base/textfmt"
 )
 
 // Omission is something that a run did not test.
@@ -19,29 +20,35 @@ type Remedy struct {
 	Advice string `json:"remedy"` // whole sentences, with code in backticks
 	// Flags holds the flags of "senkei run" that follow the advice, if flags can. Each is one word, such as "--time=2m".
 	Flags []string `json:"flags,omitempty"`
-	// Recommended is set if the advice should be followed before a wider search, such as a hunt.
+	// Recommended is set if the run with those flags should come before a wider search, such as a hunt.
 	Recommended bool `json:"recommended,omitempty"`
 }
 
-// omissionsWidth is the length up to which the summary of omissions is one line of a terminal.
+// omissionsWidth limits the length of an omission's summary, which may come from a stored file.
 const omissionsWidth = 100
 
-// SummarizeOmissions returns one line, such as "Not tested: failover, snapshots and 2 more", or "" if there are none.
-func SummarizeOmissions(all []Omission) (line string) {
-	var named []string
-	for i, o := range all {
-		named = append(named, clip(o.Summary, omissionsWidth))
-		longer := "Not tested: " + strings.Join(named, ", ")
-		if rest := len(all) - len(named); rest > 0 {
-			longer += fmt.Sprintf(" and %d more", rest)
-		}
+// plainWords spells out the terms of a summary for a reader who has not seen the manual. Stored results keep the terms.
+var plainWords = strings.NewReplacer(
+	" scene", " planned fault sequence",
+	"bare majority after a rejoin", "a bare majority that needs a rejoined node",
+	"replicas", "agreement of the replicas",
+)
 
-		if i > 0 && len(longer) > omissionsWidth {
-			break
-		}
-		line = longer
+// title returns the summary as the line "Not tested" and the report's table show it.
+func (o Omission) title() string { return clip(plainWords.Replace(o.Summary), omissionsWidth) }
+
+// SummarizeOmissions returns one line, such as "Not tested: failover, snapshots", or "" if there are none. It names every
+// omission of a run, because any of them may hide the store's worst bug.
+func SummarizeOmissions(all []Omission) (line string) {
+	if len(all) == 0 {
+		return ""
 	}
-	return line
+
+	var titles []string
+	for _, o := range all {
+		titles = append(titles, o.title())
+	}
+	return "Not tested: " + textfmt.JoinFirst(titles, maxNotes)
 }
 
 // omissionRow is an [Omission] as the page shows it.
@@ -57,7 +64,7 @@ type adviceSpan struct {
 
 func omissionRows(all []Omission) (rows []omissionRow) {
 	for _, o := range all[:min(len(all), maxNotes)] {
-		row := omissionRow{Summary: clip(o.Summary, omissionsWidth)}
+		row := omissionRow{Summary: o.title()}
 		for i, text := range strings.Split(clip(o.Advice, sentenceRunes), "`") {
 			row.Advice = append(row.Advice, adviceSpan{text, i%2 == 1})
 		}

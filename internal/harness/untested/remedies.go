@@ -34,14 +34,17 @@ func advise(format string, args ...any) report.Remedy {
 	return report.Remedy{Advice: fmt.Sprintf(format, args...)}
 }
 
-// rerun returns the remedy of repeating the run with other flags.
-func rerun(flags ...string) report.Remedy {
-	return report.Remedy{Advice: fmt.Sprintf("Run with `%s`.", cmdline.Command{}.Args(flags...)), Flags: flags, Recommended: true}
+// rerun returns the remedy of repeating the run with other flags. Every store can follow it, so it is the only kind of
+// remedy that may be recommended.
+func (r Run) rerun(flags ...string) report.Remedy {
+	advice := fmt.Sprintf("Run with `%s`.", cmdline.Command{}.Args(flags...))
+	return report.Remedy{Advice: advice, Flags: flags, Recommended: !r.isOneOfMany()}
 }
 
-// edit returns the remedy of changing the description.
-func (r Run) edit(advice string) report.Remedy {
-	return report.Remedy{Advice: advice, Recommended: r.IsDescribed}
+// isOneOfMany reports whether the run gains most from further seeds. A seed of the profile mixed leaves most kinds of fault
+// to the others, and a simulated schedule meets another state of the store in each.
+func (r Run) isOneOfMany() bool {
+	return r.Runtime.SimulatesPrograms() && (r.HasSchedule || r.Profile == nemesis.MixedProfile)
 }
 
 // obstacle returns the reason why the run's cluster cannot have the scene, or nil if it can.
@@ -84,11 +87,15 @@ func (r Run) defaultRunRemedy(fallback report.Remedy) report.Remedy {
 
 	switch {
 	case len(flags) > 0:
-		return rerun(flags...)
+		return r.rerun(flags...)
 	case r.lackedTime():
-		return rerun(r.moreTime())
+		return r.rerun(r.moreTime())
 	}
 	return fallback
+}
+
+func (r Run) isWholeDefaultRun() bool {
+	return r.Profile == nemesis.DefaultMix && r.Faults.Duration >= time.Minute
 }
 
 // lacksClients reports whether some node lacks the reader and the writer that the scenes need.
@@ -113,7 +120,7 @@ func (r Run) moreTime() string {
 func (r Run) unplayedRemedy(unplayed []string) report.Remedy {
 	remedy := advise("`senkei hunt` gives each scene its own time.")
 	if r.lackedTime() {
-		remedy = rerun(r.moreTime())
+		remedy = r.rerun(r.moreTime())
 		remedy.Recommended = 4*len(unplayed) > len(r.Scenes) // otherwise a hunt adds more
 	}
 	remedy.Advice = fmt.Sprintf("The run did not finish %s. %s", strings.Join(unplayed, ", "), remedy.Advice)
@@ -121,38 +128,43 @@ func (r Run) unplayedRemedy(unplayed []string) report.Remedy {
 }
 
 func (r Run) failoverRemedy() report.Remedy {
-	hitLeader := r.LongestWait >= waitMin || r.ReportsLeader && r.LongestWait > 0
-	tooShort := fmt.Sprintf("No node took over within %s", textfmt.Duration(r.LongestWait))
-
 	// The default scenes wait for a takeover, but only for a share of the run.
 	wholeRun := r.sceneRemedy("isolate-leader-reads")
-	isDefault := r.Profile == nemesis.DefaultMix
-	isShortDefault := isDefault && r.Faults.Duration < time.Minute
-	isBestRun := isDefault && !isShortDefault || !wholeRun.Recommended
 
-	// They also give up before the time to recover is over.
-	times := "`times.hold`"
-	if r.Faults.Recover < 2*r.LongestWait {
-		times += " and `times.recover`"
+	if hitLeader := r.LongestWait >= waitMin || r.ReportsLeader && r.LongestWait > 0; hitLeader {
+		remedy := r.takeoverRemedy(wholeRun)
+		remedy.Advice = fmt.Sprintf("No node took over within %s. %s", textfmt.Duration(r.LongestWait), remedy.Advice)
+		return remedy
+	}
+
+	isBestRun := r.isWholeDefaultRun() || len(wholeRun.Flags) == 0
+	if !r.ReportsLeader && isBestRun && len(r.Applied) > 0 {
+		return advise("If the store has a leader, add `leader` to the description.")
+	}
+	return wholeRun
+}
+
+// takeoverRemedy returns the remedy for faults that held the leader, but ended before another node took over. The store may
+// have no failover at all, so longer faults are never recommended, apart from those of the default scenes.
+func (r Run) takeoverRemedy(wholeRun report.Remedy) report.Remedy {
+	// The default scenes give up before the time to recover is over.
+	longerFaults := "raise `times.hold` in the description"
+	switch {
+	case r.HasSchedule || !r.IsDescribed:
+		longerFaults = "make both the fault and the run longer"
+	case r.Faults.Recover < 2*r.LongestWait:
+		longerFaults = "raise `times.hold` and `times.recover` in the description"
 	}
 
 	switch {
-	case len(r.Nodes) == 2 && hitLeader:
-		wait := times + " in the description"
-		if r.HasSchedule {
-			wait = "the step's `for`"
-		}
-		return advise("%s. If the store needs a majority, run with `--nodes 3`. If its standby is only slow, raise %s.",
-			tooShort, wait)
-	case hitLeader && r.HasSchedule:
-		return report.Remedy{Advice: tooShort + ": raise the step's `for`.", Recommended: true}
-	case r.LongestWait >= electionTimeMax:
-		return advise("%s. If the store does fail over, raise %s in the description.", tooShort, times)
-	case hitLeader && r.IsDescribed && !isShortDefault:
-		return r.edit(tooShort + ": raise " + times + " in the description.")
-	case !r.ReportsLeader && isBestRun && len(r.Applied) > 0:
-		return r.edit("If the store has a leader, add `leader` to the description.")
+	case len(r.Nodes) == 2:
+		return advise("If the store needs a majority, run with `--nodes 3`. If its standby is only slow, %s.", longerFaults)
+	case len(wholeRun.Flags) == 0 || r.isWholeDefaultRun() || r.LongestWait >= electionTimeMax:
+		return advise("If the store does fail over, %s.", longerFaults)
 	}
+
+	// The steps of a schedule are equally short in every seed.
+	wholeRun.Recommended = wholeRun.Recommended || r.HasSchedule
 	return wholeRun
 }
 
@@ -179,7 +191,7 @@ func (r Run) snapshotRemedy() report.Remedy {
 	case r.ReportsSnapshots || r.obstacle(snapshotScene) != nil:
 		return scene
 	case len(r.ShortLog) > 0:
-		return rerun(slices.Concat(r.ShortLog, scene.Flags)...)
+		return r.rerun(slices.Concat(r.ShortLog, scene.Flags)...)
 	}
 	return advise("Senkei cannot see this store's snapshots. If it takes any, make it keep only about 20 entries of its log. "+
 		"Then run with `--profile %s`, and search the nodes' logs for an installed snapshot.", snapshotScene)
@@ -187,18 +199,32 @@ func (r Run) snapshotRemedy() report.Remedy {
 
 func (r Run) refusalRemedy() report.Remedy {
 	if r.FailedCAS && r.IsDescribed {
-		return r.edit("Describe a conflict of cas as `refused`, with its `value`: a `fail` is not checked.")
+		return advise("A `fail` is not checked. If the answer to a conflict of cas has the value that it found, " +
+			"describe it as `refused`, with that `value`.")
 	}
 	return advise("No compare-and-set found another value. Use more --clients, or fewer --keys.")
 }
 
 func (r Run) deleteRemedy() report.Remedy {
-	if r.DeleteObstacle != "" {
-		return advise("%s Deletes are tested if the store allows them, and a deleted key reads as `absent`. "+
+	switch {
+	case r.DeleteObstacle != "":
+		remedy := advise("%s Deletes are tested if the store allows them, and a deleted key reads as `absent`. "+
 			"`--workload register` sends none.", textfmt.Sentence(r.DeleteObstacle))
+		remedy.Flags = []string{"--workload=register"} // for [SearchFlags]
+		return remedy
+	case r.SendsDeletes:
+		return advise("No delete succeeded. If the report shows no error of a delete, run longer.")
 	}
-	return advise("If the store has deletes, describe `delete`. The default workload then sends some if the " +
-		"store promises linearizability, and `--workload delete` sends many.")
+	return advise("This run sent no deletes. `--workload delete` does, if the store's description has `delete`.")
+}
+
+// lateDeleteRemedy returns the remedy for a run in which all nodes restarted only before the first delete.
+func (r Run) lateDeleteRemedy() report.Remedy {
+	const cause = "All nodes restarted only before the first delete, so no deleted key could come back."
+	if r.HasSchedule {
+		return advise("%s Restart them again later.", cause)
+	}
+	return advise("%s `--profile kill-all-twice` restarts them throughout the run.", cause)
 }
 
 func (r Run) powerRemedy() report.Remedy {

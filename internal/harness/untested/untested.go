@@ -34,6 +34,7 @@ type Run struct {
 	Clients       int  // 0 if only a workload program sent requests
 	ClientsMin    int  // how many the scenes need
 	UsesRegisters bool
+	SendsDeletes  bool
 	Scenes        []string // the planned ones, by their stored names
 	// CanTestMajority is set if [nemesis.AvailabilityScene] suits the store and the clients.
 	CanTestMajority bool
@@ -57,6 +58,8 @@ type Run struct {
 // Failover is the name of the omission of a failover.
 const Failover = "failover"
 
+const describeLeader = "If a node can name it, add `leader` to the description."
+
 // List returns the run's omissions, the gravest first. It leaves out those that the store's size or promise rules out.
 func (r Run) List() (all []report.Omission) {
 	add := func(name, summary string, remedy report.Remedy) {
@@ -72,7 +75,7 @@ func (r Run) List() (all []report.Omission) {
 
 	// The run has tried these, so its user would take them for tested.
 	if r.DeleteObstacle != "" {
-		add("deletes", "deletes", r.deleteRemedy())
+		add(deletesName, "deletes", r.deleteRemedy())
 	}
 
 	// The basic faults.
@@ -88,8 +91,7 @@ func (r Run) List() (all []report.Omission) {
 	case !r.restartedAllSince(0):
 		add("restart", doubt+"restart of all nodes", r.sceneRemedy("kill-all-twice"))
 	case !r.restartedAllSince(r.FirstDelete) && r.DeleteObstacle == "":
-		add("restart", "restart after a delete", advise("All nodes restarted only before the first delete, "+
-			"so no deleted key could come back. `--workload delete` sends deletes from the start."))
+		add("restart", "restart after a delete", r.lateDeleteRemedy())
 	}
 	if len(r.Faults.Nodes) > 1 && !r.had("partition", cluster.CanCutLinks) {
 		add("partitions", doubt+"partitions", r.sceneRemedy("isolate-leader-reads"))
@@ -97,7 +99,7 @@ func (r Run) List() (all []report.Omission) {
 
 	// Every guess is wrong in a store that has no leader, so an outage must have shown that there is one.
 	if r.UnreportedLeader && r.Misaimed > 0 {
-		remedy := r.edit("Add `leader` to the description: Senkei had to guess it, and hit other nodes.")
+		remedy := advise("Senkei had to guess the leader, and hit other nodes. %s", describeLeader)
 		add("leader", "the real leader in "+textfmt.Count(r.Misaimed, "scene"), remedy)
 	}
 
@@ -124,10 +126,11 @@ func (r Run) List() (all []report.Omission) {
 			"requests with an unknown outcome may have taken them. Fewer of those come with `--profile kill-all-twice`."))
 	}
 	if isReplicated && !r.ComparesReplicas {
-		add("replicas", "replicas", r.edit("Add `replicas` to the description, so that the nodes' data is compared."))
+		add("replicas", "replicas", advise("If a node can return its data or a hash of it, add `replicas` to the "+
+			"description. The nodes' data is then compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] && r.DeleteObstacle == "" {
-		add("deletes", "deletes", r.deleteRemedy())
+		add(deletesName, "deletes", r.deleteRemedy())
 	}
 
 	// Further faults.
@@ -135,7 +138,7 @@ func (r Run) List() (all []report.Omission) {
 		add("power-cuts", doubt+"power cuts", r.powerRemedy())
 	}
 	if r.obstacle(swapScene) == nil && !r.had("", cluster.CanSwapAddresses) {
-		add("addresses", "changed IP addresses", rerun("--profile="+swapScene))
+		add("addresses", "changed IP addresses", r.rerun("--profile="+swapScene))
 	}
 	if !r.had("pause", cluster.CanPause) {
 		add("pauses", doubt+"pauses", r.sceneRemedy("pause-leader-reads"))
@@ -152,7 +155,7 @@ func (r Run) List() (all []report.Omission) {
 		add("situations", textfmt.Count(missed, "Raft situation"), r.defaultRunRemedy(advise("Try other seeds, or `senkei hunt`.")))
 	}
 	if r.UnreportedLeader && r.Failover && r.Misaimed == 0 {
-		remedy := r.edit("Add `leader` to the description, so that Senkei need not guess it, and can check the elections.")
+		remedy := advise("Senkei had to guess the leader, and could not check the elections. %s", describeLeader)
 		add("situations", "perhaps Raft situations", remedy)
 	}
 	return all
@@ -254,7 +257,10 @@ func (r Run) missedSituations() (count int) {
 	return count
 }
 
-const operationsName = "operations"
+const (
+	operationsName = "operations"
+	deletesName    = "deletes"
+)
 
 // Operations returns the omission of the workload's operations that the store lacks, if there are any.
 func Operations(lacking []history.Func) []report.Omission {
@@ -275,4 +281,15 @@ func SearchNotes(all []report.Omission) (notes []string) {
 		}
 	}
 	return notes
+}
+
+// SearchFlags returns the flags that a search needs after a run with these omissions. A search picks among all described
+// workloads, so it would spend many of its runs on deletes that this one has found to be untestable.
+func SearchFlags(all []report.Omission) []string {
+	for _, o := range all {
+		if o.Name == deletesName {
+			return o.Flags
+		}
+	}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/harness/situation"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -39,13 +40,13 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		summary, advice string
 	}{
 		"short faults":   {func(r *Run) { r.Failover, r.LongestWait = false, 3*time.Second }, "failover", "`times.hold`"},
-		"short steps":    {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule = false, time.Second, true }, "failover", "`for`"},
+		"short steps":    {func(r *Run) { r.Failover, r.LongestWait, r.HasSchedule, r.Profile = false, time.Second, true, "" }, "failover", "--profile=default"},
 		"two nodes":      {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "--nodes 3"},
 		"a slow standby": {func(r *Run) { r.Failover, r.LongestWait, r.Nodes = false, time.Second, r.Nodes[:2] }, "failover", "`times.hold`"},
 		"a short step for a standby": {
 			func(r *Run) {
 				r.Failover, r.LongestWait, r.Nodes, r.HasSchedule = false, time.Second, r.Nodes[:2], true
-			}, "failover", "`for`",
+			}, "failover", "the fault and the run",
 		},
 		"a spared leader": {func(r *Run) { r.Failover, r.Profile = false, "" }, "failover", "--profile=default"},
 		"an unknown one":  {func(r *Run) { r.Failover, r.ReportsLeader = false, false }, "perhaps failover", "`leader`"},
@@ -60,17 +61,20 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		"unseen snapshots": {func(r *Run) { r.Snapshots = 0 }, "perhaps snapshots", "cannot see"},
 		"no replicas":      {func(r *Run) { r.ComparesReplicas = false }, "replicas", "`replicas`"},
 		"failed conflicts": {func(r *Run) { r.Refusal, r.FailedCAS = false, true }, "refusals of cas", "`refused`"},
-		"unused deletes":   {func(r *Run) { r.Succeeded = nil }, "deletes", "--workload delete"},
+		"failed deletes":   {func(r *Run) { r.Succeeded, r.SendsDeletes = nil, true }, "deletes", "No delete succeeded"},
+		"unused deletes":   {func(r *Run) { r.Succeeded = nil }, "deletes", "`--workload delete` does"},
 		"denied deletes":   {func(r *Run) { r.DeleteObstacle = "it ended with 403" }, "deletes", "403"},
-		"late deletes":     {func(r *Run) { r.FirstDelete = time.Minute }, "restart after a delete", "--workload delete"},
+		"late deletes":     {func(r *Run) { r.FirstDelete = time.Minute }, "restart after a delete", "kill-all-twice"},
 		"taken elements":   {func(r *Run) { r.Undelivered = 2 }, "the loss of 2 elements", "unknown outcome"},
 		"slow scenes":      {func(r *Run) { r.Played = r.Played[:1] }, "1 of 2 scenes", "--time=3m"},
 	} {
 		r := wholeRun()
 		c.change(&r)
 		all := r.List()
-		require.Equal(t, "Not tested: "+c.summary, report.SummarizeOmissions(all), name)
+		require.Len(t, all, 1, name)
+		require.Equal(t, c.summary, all[0].Summary, name)
 		require.Contains(t, all[0].Advice, c.advice, name)
+		require.False(t, all[0].Recommended && len(all[0].Flags) == 0, "%s: only flags suit every store", name)
 	}
 }
 
@@ -95,7 +99,7 @@ func TestAWrongGuessCountsOnlyIfTheStoreHasALeader(t *testing.T) {
 	require.Empty(t, r.List())
 
 	r.UnreportedLeader = true
-	require.Equal(t, "Not tested: the real leader in 2 scenes", report.SummarizeOmissions(r.List()))
+	require.Equal(t, "Not tested: the real leader in 2 planned fault sequences", report.SummarizeOmissions(r.List()))
 	require.Contains(t, r.List()[0].Advice, "`leader`")
 
 	r.Misaimed = 0
@@ -109,7 +113,16 @@ func TestAStoreThatFailsOverIsAskedForItsLeader(t *testing.T) {
 	all := r.List()
 	require.Equal(t, "Not tested: perhaps Raft situations", report.SummarizeOmissions(all))
 	require.Contains(t, all[0].Advice, "`leader`")
-	require.True(t, all[0].Recommended)
+	require.False(t, all[0].Recommended, "the store may be unable to name it")
+}
+
+func TestASimulatedScheduleGetsOtherSeedsUnlessItsFaultIsTooShort(t *testing.T) {
+	for wait, want := range map[time.Duration]bool{0: false, time.Second: true, 50 * time.Second: false} {
+		r := wholeRun()
+		r.Runtime, r.HasSchedule, r.Profile = traits.Runtime{VirtualClock: true}, true, ""
+		r.Failover, r.LongestWait = false, wait
+		require.Equal(t, want, r.List()[0].Recommended, wait)
+	}
 }
 
 func TestMoreTimeIsNotAdvisedForAStoreThatIsStuck(t *testing.T) {
@@ -148,12 +161,31 @@ func TestARestartOfAllNodesHasThemDownAtOnce(t *testing.T) {
 	}
 }
 
-func TestManyOmissionsTakeOneLineAndStayOutOfSearches(t *testing.T) {
+func TestASearchLeavesOutOnlyDeletesThatCannotBeTested(t *testing.T) {
 	r := wholeRun()
-	r.Basics, r.Applied, r.Snapshots = situation.Basics{}, nil, 0
+	r.Succeeded = nil
+	require.Empty(t, SearchFlags(r.List()), "the run has sent none")
+
+	r.DeleteObstacle = "it ended with 403"
+	require.Equal(t, []string{"--workload=register"}, SearchFlags(r.List()))
+	require.False(t, r.List()[0].Recommended, "a run without deletes tests nothing new")
+}
+
+func TestTheLineNeedsNoGlossary(t *testing.T) {
+	r := wholeRun()
+	r.CanTestMajority, r.BareMajority, r.NeededReturnedNode = false, true, false
+	r.ComparesReplicas, r.Played = false, r.Played[:1]
+
+	require.Equal(t, "Not tested: a bare majority that needs a rejoined node, agreement of the replicas, "+
+		"1 of 2 planned fault sequences", report.SummarizeOmissions(r.List()))
+}
+
+func TestManyOmissionsAreAllNamedAndStayOutOfSearches(t *testing.T) {
+	r := wholeRun()
+	r.Basics, r.Applied, r.Snapshots, r.Succeeded = situation.Basics{}, nil, 0, nil
 	all := append(Operations([]history.Func{history.CAS}), r.List()...)
 
-	require.Equal(t, "Not tested: cas, failover, restart of all nodes, partitions, snapshots, bare majority and 4 more",
-		report.SummarizeOmissions(all))
+	require.Equal(t, "Not tested: cas, failover, restart of all nodes, partitions, snapshots, bare majority, "+
+		"deletes, power cuts, pauses, delays", report.SummarizeOmissions(all))
 	require.Len(t, SearchNotes(all), 1)
 }
