@@ -20,10 +20,10 @@ func (r Remedy) Advice() string {
 	return map[Remedy]string{
 		MoreTime:    "Raise --check-time, or use fewer operations per key.",
 		MoreMemory:  "Raise --memory, or use fewer operations per key.",
-		MoreOverlap: "Raise --rate or --clients, or lower --keys.",
+		MoreOverlap: "In `senkei run`, raise --rate or --clients, or lower --keys.",
 		MoreReads:   "Let the clients read as well, and record what they find.",
 		MoreService: "Look up the errors in the report. If the store needs long to recover, run longer, with fewer faults.",
-		MoreRules:   "Look up the errors in the report. Unless the store garbles its answers, teach the client these answers.",
+		MoreRules:   "Look up the errors in the report. Each says why the client could not use the answer.",
 		DataOnDisk:  "Make the store keep its data in {{.Data}}, or name its data folder with --compose-data.",
 	}[r]
 }

@@ -136,7 +136,7 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 	}
 	if err == nil && replies.areProgramsSilent() && !r.nodesHaveExited() {
 		r.note(symptomNote, "the client program answered nothing in time, so Senkei kept killing and replacing it; "+
-			"if it is only slow, raise --op-timeout")
+			"if it is only slow, raise --op-timeout in `senkei run`")
 	}
 	return r.loop.Counts().OK > 0, err
 }

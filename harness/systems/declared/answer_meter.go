@@ -24,7 +24,7 @@ var (
 	}
 	errManyLongAnswers = &unclearError{
 		why: reasonCutOff, answer: fmt.Sprintf("the unfinished answers exceed %d MiB", maxArrivingBytes>>20),
-		advice: "if answers are meant to be that long, lower --rate or --clients",
+		advice: "if answers are meant to be that long, lower --rate or --clients in `senkei run`",
 	}
 )
 

@@ -54,7 +54,7 @@ func (r Run) scarceWrites(f Failure) string {
 	case total >= ampleWritesPerNode*len(byNode), total > 0 && !hasUnasked:
 		return ""
 	}
-	return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: %s",
+	return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: in `senkei run`, %s",
 		formatTime(f.From), formatTime(f.To), remedy)
 }
 

@@ -153,14 +153,14 @@ func doubtAbout(g Gap) string {
 	case g.MayBeCompacted:
 		return "A new revision was served. If the store has discarded the old one, describe its answer as compacted"
 	case g.Conclusive && g.MayBeFull:
-		return "If the store limits what one key can hold, lower --ops-per-key"
+		return "If the store limits what one key can hold, lower --ops-per-key in `senkei run`"
 	case !g.Conclusive && g.MayBeFull && len(g.Keys) == 0 && len(g.Nodes) == 0:
-		return "An old key took it. If the store limits the number of keys, raise --ops-per-key"
+		return "An old key took it. If the store limits the number of keys, raise --ops-per-key in `senkei run`"
 	case g.Conclusive:
 		return ""
 	case g.Kind == Silent:
-		return "That does not show that it hangs. If the request of leader or ready is only slow, raise --op-timeout; " +
-			"if a healthy node can fail it, describe another"
+		return "That does not show that it hangs. If the request of leader or ready is only slow, raise --op-timeout " +
+			"in `senkei run`; if a healthy node can fail it, describe another"
 	case g.Kind == StaleNode:
 		return "Not every node was seen to lag. If this one only needs more time, raise times.recover in the description"
 	case len(g.Nodes) > 0:

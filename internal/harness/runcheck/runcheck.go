@@ -154,7 +154,8 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	switch {
 	case areMany(timedOut):
 		v.Reason = fmt.Sprintf("Warning: %d of %d operations had an unknown outcome without any fault, which weakens the verdict. "+
-			"If they timed out, lower --rate or --clients, or raise --op-timeout. The first: %s", unknown, total, checker.Cause(first))
+			"If they timed out, lower --rate or --clients, or raise --op-timeout, in `senkei run`. The first: %s",
+			unknown, total, checker.Cause(first))
 	case areMany(unknown):
 		v.Kind = PromptUnknowns
 		v.Reason = fmt.Sprintf("Without any fault, %d of %d operations ended in a way that leaves their outcome unknown. "+
