@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -179,7 +180,7 @@ func (c *client) txnControlFailure(
 	rule := c.s.d.matchingRule(q, a, c.templateData(at, in))
 	c.s.traceAnswer(at, in, r, a, rule, nil)
 	if rule == nil {
-		return history.Output{}, noRuleError(a)
+		return history.Output{}, noRuleError(a, in.F)
 	}
 	if rule.Is.text == "ok" || rule.Is.text == "absent" || rule.Is.text == "refused" {
 		return history.Output{}, errors.New(summarize(a))
@@ -238,6 +239,9 @@ func (c *client) runSteps(
 		out, err := rule.output(a, in)
 		if err == nil && in.F == history.Acquire {
 			err = c.keepHandle(q, rule, a, scope)
+		}
+		if err != nil && a.status == http.StatusBadRequest && r.hasSpaceInQuery() {
+			err = withAdvice(err, "the URL has a space: escape the text, as in {{query .Value}}")
 		}
 		if err != nil && a.unsent && i == 0 {
 			err = markNoEffect(err)
@@ -393,7 +397,7 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		return history.Output{}, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
 	}
 	if r == nil {
-		return history.Output{}, noRuleError(a)
+		return history.Output{}, noRuleError(a, in.F)
 	}
 	switch r.Is.text {
 	case "fail":

@@ -90,6 +90,16 @@ func (c *httpConn) send(ctx context.Context, r request) (response, error) {
 	return a, err
 }
 
+// hasSpaceInQuery reports whether r is an HTTP request whose first line is malformed by a space, as each text of a workload
+// has one. net/http escapes the path, but not the query.
+func (r request) hasSpaceInQuery() bool {
+	if r.protocol != "http" {
+		return false
+	}
+	_, query, _ := strings.Cut(r.words[1], "?")
+	return strings.Contains(query, " ")
+}
+
 func (c *httpConn) newRequest(
 	ctx context.Context, method, path string, headers [][2]string, body string,
 ) (*http.Request, error) {
@@ -160,8 +170,7 @@ func readHTTPResponse(resp *http.Response, stream *stream) (response, error) {
 func readBody(r io.Reader) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(r, maxResponseBytes+1))
 	if err == nil && len(body) > maxResponseBytes {
-		why := fmt.Sprintf("the answer is longer than %d bytes", maxResponseBytes)
-		return nil, &unclearError{why: why, answer: truncate(string(body))}
+		return nil, errLongAnswer
 	}
 	return body, err
 }

@@ -107,7 +107,7 @@ func TestTheProposedRuleFitsEveryVariantOfARefusal(t *testing.T) {
 }
 
 func TestARunProposesNotLeaderForARedirect(t *testing.T) {
-	advice := func(a response) string { return noRuleError(a).(*unclearError).advice }
+	advice := func(a response) string { return noRuleError(a, history.Write).(*unclearError).advice }
 	require.Contains(t, advice(response{status: 307}), "{status: 307, is: not-leader}")
 	require.Contains(t, advice(response{serverError: "MOVED 12 10.0.0.2:6379"}), `{error: "MOVED", is: not-leader}`)
 	require.Contains(t, advice(response{status: 303}), "is: info", "it may point to the result of a write")

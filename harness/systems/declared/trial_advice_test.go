@@ -61,7 +61,7 @@ func TestTrialRestartsNoNodeOfACrashStopStore(t *testing.T) {
 func TestTrialDemandsWritesWithANodeDownOnlyIfPromised(t *testing.T) {
 	wrong, told := runTrial(t, &fakeStore{hasN3: true, needsAll: true}, "", "")
 	require.Empty(t, wrong, told)
-	require.Contains(t, told, "NOTE: no write succeeded")
+	require.Regexp(t, "NOTE: no write succeeded.*quorum too large", told)
 
 	for _, promise := range []string{"available: majority", "crash: crash-stop"} {
 		from, to := "linearizable}", "linearizable, "+promise+"}"
@@ -72,6 +72,45 @@ func TestTrialDemandsWritesWithANodeDownOnlyIfPromised(t *testing.T) {
 		wrong, told = runTrial(t, &fakeStore{hasN3: true}, from, to)
 		require.Empty(t, wrong, told)
 		require.Contains(t, told, "writes succeed")
+	}
+}
+
+func TestTrialSuspectsThePortOfSurvivorsThatItCannotReach(t *testing.T) {
+	_, told := runTrial(t, &fakeStore{hasN3: true, wrongPorts: true}, leaderSection, "")
+	require.Regexp(t, "NOTE: no write succeeded.*wrong port", told)
+}
+
+func TestNoRuleLeadsPastADeniedDelete(t *testing.T) {
+	const deletion = `    delete: {http: "DELETE /{{.Key}}", answers: [{status: 200, is: ok}, {status: 404, is: absent}]}` + "\n"
+	for _, rule := range []string{"", "{status: 403, is: fail}, ", "{status: 403, is: info}, "} {
+		withRule := strings.Replace(deletion, "[", "[ "+rule, 1)
+		wrong, _ := runTrial(t, &fakeStore{deniesDeletes: true}, deletion, withRule)
+		require.Len(t, wrong, 1, rule)
+		require.Contains(t, wrong[0], "leave delete out", rule)
+	}
+
+	wrong, told := runTrial(t, &fakeStore{deniesDeletes: true}, deletion, "")
+	require.Empty(t, wrong, told)
+}
+
+func TestAbsentIsProposedForAKeyThatIsGone(t *testing.T) {
+	gone := response{status: http.StatusGone}
+	advice := func(f history.Func) string { return noRuleError(gone, f).(*unclearError).advice }
+	require.Contains(t, advice(history.Read), "{status: 410, is: absent}")
+	require.Contains(t, proposeRule(gone, history.Read, &triedObject{}), "{status: 410, is: absent}")
+
+	require.Contains(t, advice(history.Write), "is: info")
+	require.Contains(t, advice(history.Follow), "is: info", "the changes may have been compacted")
+}
+
+func TestQueryIsProposedForASpaceInTheURL(t *testing.T) {
+	write := history.Input{F: history.Write, Key: "k", Value: history.Text(" 1")}
+	for value, isProposed := range map[string]bool{"{{.Value}}": true, "{{query .Value}}": false} {
+		for _, rules := range []string{"{status: 200, is: ok}", "{status: 200, is: ok}, {status: 400, is: fail}"} {
+			d := read(t, txnDescriptionHeader+"objects: {register: {write: {http: 'PUT /{{.Key}}?v="+value+"', answers: ["+rules+"]}}}\n")
+			_, err := invoke(t, New(d, Options{}), fixedServer(t, http.StatusBadRequest, "", nil), history.OnRegister, write)
+			require.Equal(t, isProposed, strings.Contains(err.Error(), "{{query .Value}}"), err)
+		}
 	}
 }
 

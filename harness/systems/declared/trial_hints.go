@@ -67,13 +67,25 @@ func (t *Trial) unknownOutcomeHint(o *triedObject, f history.Func, err error) st
 		return "the client program says so" + t.quoteFinalExchange()
 	case last.unanswered:
 		return "no answer came: check the port and the protocol" + t.quoteFinalExchange()
+	case last.Rule != "" && f == history.Delete:
+		return "the rule in " + last.Rule + " says so" + t.quoteFinalExchange() + "; " + errorHint(f)
 	case last.Rule != "":
 		return "the rule in " + last.Rule + " says so" + t.quoteFinalExchange()
 	case last.response == nil:
 		return err.Error()
 	default:
-		return proposeRule(*last.response, f, o) + t.quoteFinalExchange()
+		return cmp.Or(proposeRule(*last.response, f, o), errorHint(f)) + t.quoteFinalExchange()
 	}
+}
+
+// errorHint suggests a fix for an error of a healthy node. A rule that calls it an error would not help, because the
+// operation must succeed.
+func errorHint(f history.Func) string {
+	const hint = "the answer looks like an error: correct the request"
+	if f == history.Delete {
+		return hint + ", or leave delete out of the description if the store denies it"
+	}
+	return hint + ", or let a rule say what it means if it is none"
 }
 
 // failureHint suggests a fix for an operation that failed on a healthy node.
@@ -88,7 +100,7 @@ func (t *Trial) failureHint(o *triedObject, f history.Func, err error) string {
 			t.quoteFinalExchange()
 	case last.response != nil && last.Rule != "":
 		return fmt.Sprintf("the rule in %s says so%s; %s", last.Rule, t.quoteFinalExchange(),
-			proposeRule(*last.response, f, o))
+			cmp.Or(proposeRule(*last.response, f, o), errorHint(f)))
 	}
 	return err.Error()
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,7 +23,8 @@ var (
 	saysAbsent   = regexp.MustCompile(`(?i)not.?found|no.?(such.?)?key|not.?exist|(found|exists): "false"`)
 )
 
-// proposeRule returns advice on an answer that no rule names. o is the object in the state before the operation f.
+// proposeRule returns advice on an answer that no rule names, or "" if it looks like an error. o is the object in the state
+// before the operation f.
 func proposeRule(a response, f history.Func, o *triedObject) string {
 	conditions, looksGood := conditionsOf(a)
 	rule := func(meaning, rest string) string {
@@ -32,7 +32,7 @@ func proposeRule(a response, f history.Func, o *triedObject) string {
 			strings.Join(append(conditions, rest), ", "))
 	}
 	value, hasValue := proposeValue(a, o.key, o.written)
-	looksAbsent := a.status == http.StatusNotFound || saysAbsent.MatchString(strings.Join(conditions, " ")+a.text)
+	looksAbsent := a.isNotFound() || saysAbsent.MatchString(strings.Join(conditions, " ")+a.text)
 	switch {
 	case isFollowerRefusal(a):
 		return rule(notLeaderMeaning, "is: "+notLeader)
@@ -45,7 +45,7 @@ func proposeRule(a response, f history.Func, o *triedObject) string {
 	case looksGood || f == history.CAS || f == history.Acquire || f == history.Release:
 		return "add a rule under answers that begins: - {" + strings.Join(append(conditions, "is: ..."), ", ") + "}"
 	}
-	return "the answer looks like an error: correct the request, or add a rule for the answer"
+	return ""
 }
 
 // conditionsOf returns the conditions of a rule that fits the answer, and whether the answer looks like a success.

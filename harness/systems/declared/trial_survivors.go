@@ -37,7 +37,6 @@ func (t *Trial) checkSurvivors(ctx context.Context, roles cluster.Roles) {
 		within = min(within, healthyTimeout)
 	}
 
-	const wrongQuorum = "the nodes' arguments make the quorum too large, as when a node is listed among its own peers"
 	switch {
 	case t.probes == 0 || !t.hasChanged:
 		t.logResult("no write to try", "")
@@ -47,11 +46,11 @@ func (t *Trial) checkSurvivors(ctx context.Context, roles cluster.Roles) {
 		t.logResult("writes succeed", "")
 	case isPromised:
 		t.reportSuspicion("no write succeeded after the loss of %s%s, although the promise needs that. %s, or %s",
-			t.lost, t.quoteFinalExchange(), t.unlessSlow(), wrongQuorum)
+			t.lost, t.quoteFinalExchange(), t.unlessSlow(), t.guessSurvivorsMistake())
 		return
 	default:
-		t.logRemark("NOTE: no write succeeded within %v. If the store should have failed over by then, check whether %s",
-			within, wrongQuorum)
+		t.logRemark("NOTE: no write succeeded within %v%s. If the store should have failed over by then, check whether %s",
+			within, t.quoteFinalExchange(), t.guessSurvivorsMistake())
 	}
 
 	if t.isCrashStop() {
@@ -60,13 +59,34 @@ func (t *Trial) checkSurvivors(ctx context.Context, roles cluster.Roles) {
 	}
 }
 
+// guessSurvivorsMistake names the mistake in the description that would explain why the other nodes have not served.
+func (t *Trial) guessSurvivorsMistake() string {
+	last := t.finalExchange()
+	wasNeverSent := last.unanswered && last.Is == outcomeNames[history.Failed]
+	if wasNeverSent && last.Node != t.lost {
+		return "the other nodes are asked on the wrong port"
+	}
+	return "the nodes' arguments make the quorum too large, as when a node is listed among its own peers"
+}
+
 // awaitSurvivors reports whether a node other than t.at accepts a change within the given time. Each attempt is short,
-// because a request that was passed on to the dead node may hang long after the failover.
+// because a request that was passed on to the dead node may hang long after the failover. It leaves the exchanges of
+// the last attempt that had its whole time.
 func (t *Trial) awaitSurvivors(ctx context.Context, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, within) // a client program may wait for a leader as it starts
 	defer cancel()
 	timeout := max(defaultOpTimeout, t.d.Times.OpTimeout.Duration)
-	return t.poll(ctx, within, func() bool { return t.findServer(ctx, timeout) != "" })
+
+	var last []Exchange
+	isServed := t.poll(ctx, within, func() bool {
+		server := t.findServer(ctx, timeout)
+		if ctx.Err() == nil {
+			last = t.exchanges
+		}
+		return server != ""
+	})
+	t.exchanges = last
+	return isServed
 }
 
 // survivors returns the given nodes, except for one that is down.

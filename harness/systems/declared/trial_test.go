@@ -24,19 +24,21 @@ import (
 // fakeStore is a cluster of two or three nodes that share one store. It can be made to lose its data.
 type fakeStore struct {
 	cluster.Cluster
-	hasN3        bool
-	forgets      bool
-	needsAll     bool // no node serves while one is down
-	neverServes  bool
-	bypasses     bool          // the nodes talk past their links
-	cannotRejoin bool          // a restart fails
-	lags         int           // after a restart, so many reads find nothing
-	exits        bool          // n2 has exited
-	onlyN2       bool          // requests with the query n1 are refused
-	drops        string        // a write of this value is acknowledged, but lost
-	chokes       string        // a write of this value gets an internal error
-	alwaysSwaps  bool          // a compare-and-set ignores the expected value
-	slow         time.Duration // each answer takes that long
+	hasN3         bool
+	forgets       bool
+	needsAll      bool // no node serves while one is down
+	neverServes   bool
+	bypasses      bool // the nodes talk past their links
+	cannotRejoin  bool // a restart fails
+	lags          int  // after a restart, so many reads find nothing
+	exits         bool // n2 has exited
+	wrongPorts    bool // n2 and n3 have no address
+	deniesDeletes bool
+	onlyN2        bool          // requests with the query n1 are refused
+	drops         string        // a write of this value is acknowledged, but lost
+	chokes        string        // a write of this value gets an internal error
+	alwaysSwaps   bool          // a compare-and-set ignores the expected value
+	slow          time.Duration // each answer takes that long
 
 	mu     sync.Mutex
 	values map[string]json.RawMessage
@@ -133,6 +135,10 @@ func (s *fakeStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		fmt.Fprintf(w, `{"v": %s}`, held)
 	case http.MethodDelete:
+		if s.deniesDeletes {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
 		if !exists {
 			w.WriteHeader(http.StatusNotFound)
 		}
@@ -236,10 +242,11 @@ func runTrial(t *testing.T, s *fakeStore, from, to string) (wrong []string, told
 	trial := NewTrial(d, Options{}, &out)
 	sys := trial.System()
 	for _, id := range s.Nodes() {
-		require.NoError(t, sys.Ready(t.Context(), cluster.Node{
-			ID:    id,
-			Ports: cluster.Ports{"client": server.Listener.Addr().String()},
-		}))
+		address := server.Listener.Addr().String()
+		if s.wrongPorts && id != "n1" {
+			address = ""
+		}
+		require.NoError(t, sys.Ready(t.Context(), cluster.Node{ID: id, Ports: cluster.Ports{"client": address}}))
 	}
 	wrong, err := trial.Run(t.Context(), s)
 	require.NoError(t, err)

@@ -49,19 +49,36 @@ func (a response) isServerFailure() bool {
 	return a.status >= http.StatusInternalServerError || a.isOutage() || a.unsent
 }
 
-// noRuleError returns the error for a response that no rule matches, with a rule that would.
-func noRuleError(a response) error {
+// isNotFound reports whether the status says that the key does not exist, or no longer does.
+func (a response) isNotFound() bool {
+	return a.status == http.StatusNotFound || a.status == http.StatusGone || a.code == "NOT_FOUND"
+}
+
+// noRuleError returns the error for a response to f that no rule matches, with a rule that would.
+func noRuleError(a response, f history.Func) error {
 	conditions, _ := conditionsOf(a)
 	// A secret would not be masked once it is escaped.
 	conditions = slices.DeleteFunc(conditions, func(c string) bool { return strings.Contains(c, `\`) })
 	err := unclearf(a, reasonNoRule).(*unclearError)
 	meaning, is := "leaves the outcome open", "info"
-	if isFollowerRefusal(a) {
+	switch {
+	case isFollowerRefusal(a):
 		meaning, is = "means that "+notLeaderMeaning, notLeader
+	case a.isNotFound() && (f == history.Read || f == history.CAS || f == history.Delete):
+		meaning, is = "means that nothing was there", "absent"
 	}
 	err.advice = fmt.Sprintf("if it %s, end the answers with {%s}", meaning,
 		strings.Join(append(conditions, "is: "+is), ", "))
 	return err
+}
+
+// withAdvice adds advice to the error for an answer, in place of any proposal of a rule.
+func withAdvice(err error, advice string) error {
+	if unclear, ok := errors.AsType[*unclearError](err); ok {
+		unclear.advice = advice
+		return err
+	}
+	return fmt.Errorf("%w (%s)", err, advice)
 }
 
 // classifyError decides whether an operation's error is evidence that the store is down. If the store did
