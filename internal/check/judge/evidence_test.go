@@ -135,6 +135,22 @@ func TestWarnsIfMostNodesNeverServed(t *testing.T) {
 	require.Contains(t, warnings("n2", "n3")[0], "2 of 3 nodes")
 }
 
+func TestTheWarningOnIdleNodesQuotesTheirLastError(t *testing.T) {
+	b := history.NewBuilder()
+	for i, text := range []string{"refused", "refused", "another protocol"} {
+		now := time.Duration(i) * time.Second
+		for _, node := range []history.NodeID{"n1", "n2", "n3"} {
+			b.Invoke(0, node, history.Input{F: history.Read, Key: "k"}, now)
+			if node == "n1" {
+				b.Complete(0, history.Output{}, history.OK, "", now)
+			} else {
+				b.Complete(0, history.Output{}, history.Failed, text, now)
+			}
+		}
+	}
+	require.Regexp(t, "n2, n3. At n2, .* ended with: another protocol$", Hold(b.History(0)).Evidence.Warnings()[0])
+}
+
 func TestASlowStartWeakensNoEvidence(t *testing.T) {
 	h := historyOf(failed(history.Write, 3000, 0, 29), served(history.Write, 100, 30, 35), served(history.Read, 100, 30, 35))
 	for startUp, enough := range map[time.Duration]bool{0: false, 30 * time.Second: true} {

@@ -80,6 +80,8 @@ type service struct {
 	byNode   tallies[history.NodeID]
 	replies  tallies[funcSecond]         // here, unserved counts only the unclear replies
 	unclear  map[history.Func]history.Op // the last unclear reply to each function
+	// idleErrors holds the last failed request of each node. It is kept up to date only until the node serves one.
+	idleErrors map[history.NodeID]history.Op
 }
 
 // funcSecond selects the requests of one function that ended in one second.
@@ -107,8 +109,21 @@ func (s *service) add(op *history.Op) {
 	}
 	s.bySecond.of(second).add(served)
 	if op.Node != "" {
-		s.byNode.of(op.Node).add(served)
+		s.addToNode(op, served)
 	}
+}
+
+func (s *service) addToNode(op *history.Op, served bool) {
+	t := s.byNode.of(op.Node)
+	t.add(served)
+	if t.served > 0 || op.Err == "" || op.Invoke < s.idleErrors[op.Node].Invoke {
+		return
+	}
+
+	if s.idleErrors == nil {
+		s.idleErrors = map[history.NodeID]history.Op{}
+	}
+	s.idleErrors[op.Node] = *op
 }
 
 // requestsSince counts the requests that ended in the second "start" or later.
@@ -242,6 +257,11 @@ func (s *service) describeIdleNodes() string {
 	if s.requestsSince(0).served == 0 || 2*len(idle) <= len(s.byNode.all) {
 		return ""
 	}
-	return fmt.Sprintf("Warning: %d of %d nodes never served a request, so the verdict says little about them: %s.",
+
+	warning := fmt.Sprintf("Warning: %d of %d nodes never served a request, so the verdict says little about them: %s.",
 		len(idle), len(s.byNode.all), textfmt.JoinFirst(idle, 10))
+	if op, hasError := s.idleErrors[history.NodeID(idle[0])]; hasError {
+		warning += fmt.Sprintf(" At %s, %s", idle[0], checker.Cause(op))
+	}
+	return warning
 }
