@@ -91,6 +91,7 @@ func TestUnknownFunctionsSuggestTheFlagForAllOfThem(t *testing.T) {
 		{event("Put") + event("Append") + event("Get"), `f "Put" is unknown; pass --map Put=write,Get=read if this is what they mean`},
 		{event("kv.Set") + event("kv.Get"), `pass --map kv.Set=write,kv.Get=read`},
 		{event(`a\nb`), `pass --map 'a\nb=FUNCTION'`},
+		{event("increment") + event("decrement"), `record decrement as add with a negative value`},
 		{event("compare-and-set"), `pass --map compare-and-set=cas`},
 		{event("read it"), `pass --map 'read it=FUNCTION', with one of acquire, `},
 	} {

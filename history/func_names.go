@@ -67,6 +67,11 @@ func EventType(name string) string {
 // remedy returns advice for an error message. It proposes a --map flag that maps the unknown function names
 // to supported ones.
 func (f unknownFuncs) remedy() string {
+	// The only function that comes near is add, and a mapping would keep the sign of the amount.
+	if i := slices.IndexFunc(f, isDecrement); i >= 0 {
+		return fmt.Sprintf("no function subtracts, so record %s as add with a negative value", textfmt.Escape(f[i]))
+	}
+
 	const limit = 20
 	var pairs []string
 	guessed := true
@@ -85,16 +90,24 @@ func (f unknownFuncs) remedy() string {
 	return fmt.Sprintf("pass %s, with one of %s", flag, listFuncs())
 }
 
+func isDecrement(name string) bool {
+	synonyms := []string{"decrement", "dec", "decr", "decrby", "subtract"}
+	return slices.Contains(synonyms, baseName(name))
+}
+
+// baseName returns a function's name without its qualifiers and its case, such as "put" for "kv.Put" or "Op::Put".
+func baseName(name string) string {
+	unqualified := name[strings.LastIndexAny(name, ".:/")+1:]
+	return string(fields.AppendFolded(nil, unqualified))
+}
+
 // guessFunc returns the function that name probably means, such as Write for "kv.Put", or "" if it has no
 // guess.
 //
 // A guess is used to suggest a --map flag, and to interpret result fields and success flags. It never
 // replaces the function of an event: only the user can confirm what a name means.
 func guessFunc(name string) Func {
-	if i := strings.LastIndexAny(name, ".:/"); i >= 0 { // kv.Get, Op::Put
-		name = name[i+1:]
-	}
-	name = string(fields.AppendFolded(nil, name))
+	name = baseName(name)
 	if _, known := signatures[Func(name)]; known {
 		return Func(name)
 	}
