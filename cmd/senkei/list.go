@@ -96,6 +96,7 @@ func modelsCommand() *cobra.Command {
 		for _, m := range converge.Models() {
 			fmt.Fprintf(w, "%s\t%s\t\n", m.ID, m.Summary)
 		}
+		fmt.Fprint(w, "rw-register\ttransactions on registers, checked against isolation levels\t\n")
 		return nil
 	})
 }

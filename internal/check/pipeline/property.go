@@ -65,6 +65,9 @@ func (req Request) plan() (plan, error) {
 			return p, usagef("--level checks transactions against an isolation level; leave out --model, --workload and --algorithm")
 		}
 	}
+	if isTxnModel && !byLevels {
+		return p, usagef("--model %s checks transactions against isolation levels; leave out --algorithm", req.Model)
+	}
 	name := cmp.Or(req.Model, specs.Register.ID)
 	if byLevels {
 		name = specs.Register.ID
@@ -102,6 +105,7 @@ func FindModel(name string) (specs.Spec, error) {
 		for _, eventual := range converge.Models() {
 			ids = append(ids, eventual.ID)
 		}
+		ids = append(ids, "rw-register", "list-append")
 		return m, usagef("--model %q: choose one of %s", name, strings.Join(ids, ", "))
 	}
 	return m, nil
