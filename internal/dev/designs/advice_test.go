@@ -89,9 +89,10 @@ func (f follower) follow(command string) (followed int) {
 	for step := range adviceStepsMax + 1 {
 		seed := f.store.runSeed(uint64(step))
 
-		// Other seeds test something new by their nature, so the search need only be accepted.
+		// Other seeds test something new by their nature, unless they go to requests that the store denies.
 		if strings.HasPrefix(command, "senkei sim ") {
-			f.requireVerdict(fmt.Sprintf("%s --seeds=%d --jobs=1", command, seed))
+			_, output := f.requireVerdict(fmt.Sprintf("%s --seeds=%d --jobs=1", command, seed))
+			require.NotContains(f.t, output, "No delete succeeded", f.repeatCommand())
 			return step
 		}
 
