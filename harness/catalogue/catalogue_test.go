@@ -15,6 +15,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness"
+	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
 	"senkei/internal/dev/picturetest"
 	"senkei/internal/dev/testlevel"
@@ -53,6 +54,11 @@ func TestDirectedPlansTriggerTheirBugs(t *testing.T) {
 		r := runHunt(t, senkei, bug.Name, "--directed")
 		require.Equal(t, bug.FoundBy, r.Directed, "the plan of %s; `senkei bugs find %s --plans node/bugs` looks "+
 			"for another one", r.Bug, r.Bug)
+		require.Equal(t, 1, r.Tries, "`senkei replay %s` runs the plan only once", bug.Name)
+
+		rule, _ := sim.FindRule(r.Directed)
+		require.True(t, r.Directed == r.Plan.Class || rule.Succeeds(r.Plan.Class),
+			"`senkei replay %s` would say that the result differs from the recorded %q", bug.Name, r.Plan.Class)
 	}
 }
 

@@ -33,11 +33,10 @@ type Order struct {
 type Result struct {
 	Bug string `json:"bug"`
 	// Directed is the result of the bug's directed test, a saved test plan that is designed to trigger the bug.
-	// It holds the kind of failure that the plan caused on its last try, such as "linearizability", or "" if
+	// It holds the kind of failure that the plan caused, such as "linearizability", or "" if
 	// the plan passed.
 	Directed string `json:"directed"`
-	// Tries is how many times the bug's saved test plan was run. It is normally 1. But a change to the node's
-	// code can make the plan miss the bug with its own seed, and the plan is then retried with other seeds.
+	// Tries is how many times Plan was run: 1, or 0 if there is none. Earlier releases retried with other seeds.
 	Tries   int                 `json:"tries"`
 	Plan    *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
 	New     bool                `json:"new,omitempty"`     // whether this hunt derived Plan
@@ -123,12 +122,16 @@ func Hunt(o Order) (Result, error) {
 	if err := h.runSavedPlan(); err != nil {
 		return h.result, err
 	}
+	if h.needsPlan() && h.result.Plan != nil {
+		if err := h.reseed(); err != nil {
+			return h.result, err
+		}
+	}
 	failing, err := h.search()
 	if err == nil {
 		err = h.searchBlackBox()
 	}
-	needsPlan := h.Shrink > 0 && h.result.Directed != h.bug.FoundBy
-	if err == nil && needsPlan && failing != nil {
+	if err == nil && h.needsPlan() && failing != nil {
 		h.shrink(failing.Plan, failing.Workload)
 	}
 	h.result.Took = h.CPU() - began
@@ -149,13 +152,7 @@ func Directed(bug bugs.Bug) (*simulation.Failure, error) {
 	return &failure, nil
 }
 
-// savedPlanTriesMax is how many seeds to try with the saved test plan that should trigger a bug. Normally the
-// plan's own seed works. But a change to the node's code can shift the simulation's random choices, and then
-// another seed may be needed.
-const savedPlanTriesMax = 50
-
-// runSavedPlan runs the saved test plan that should trigger the bug. It tries successive seeds, at most
-// savedPlanTriesMax, until the run fails in the way that is expected for this bug (Bug.FoundBy).
+// runSavedPlan runs the saved test plan that should trigger the bug. It runs it once, as "senkei replay" does.
 func (h *hunter) runSavedPlan() error {
 	given, err := Directed(h.bug)
 	if err != nil || given == nil {
@@ -165,26 +162,51 @@ func (h *hunter) runSavedPlan() error {
 	if err != nil {
 		return err
 	}
+
 	chosen.Put(h.number)
 	r := &h.result
-	r.Plan = given
-	return seedloop.Runner{
-		Last: savedPlanTriesMax - 1, Options: h.options,
-		Source: func(offset uint64) (simulation.Plan, workloads.Workload, error) {
-			plan := given.Plan
-			plan.Seed += offset
-			return plan, w, nil
-		},
-		After: func(run *seedloop.Run) error {
-			r.Directed = run.Outcome.Class
-			r.Tries++
-			if r.Directed != h.bug.FoundBy {
-				return nil
-			}
-			h.drawPicture(run.Plan, w)
-			return seedloop.ErrStop
-		},
-	}.Run(context.Background())
+	r.Plan, r.Tries = given, 1
+	r.Directed = simulation.Run(given.Plan, w, h.options).Class
+	if r.Directed == h.bug.FoundBy {
+		h.drawPicture(given.Plan, w)
+	}
+	return nil
+}
+
+// reseedsMax is how many other seeds hunter.reseed tries.
+const reseedsMax = 50
+
+// reseed looks for another seed with which the saved plan triggers the bug, and makes that the new plan. A change to the
+// node's code shifts the simulation's random choices, but often leaves the plan itself as good as it was.
+func (h *hunter) reseed() error {
+	p := h.result.Plan.Plan
+	w, err := workloads.Named(p.Workload)
+	if err != nil {
+		return err
+	}
+
+	for range reseedsMax {
+		p.Seed++
+		if o := simulation.Run(p, w, h.options); o.Class == h.bug.FoundBy {
+			h.replacePlan(p, o)
+			h.drawPicture(p, w)
+			break
+		}
+	}
+	return nil
+}
+
+// needsPlan reports whether the order asks for a new plan, and none has triggered the bug so far.
+func (h *hunter) needsPlan() bool { return h.Shrink > 0 && h.result.Directed != h.bug.FoundBy }
+
+// replacePlan makes p, which had the outcome o, the new way to trigger the bug.
+func (h *hunter) replacePlan(p simulation.Plan, o simulation.Outcome) {
+	failure := simulation.NewFailure(p, o, h.Bug, "")
+	failure.Replay = cmdline.Senkei("replay", "node/bugs/"+h.Bug+".json").String()
+
+	r := &h.result
+	r.Plan, r.New = &failure, true
+	r.Directed, r.Tries = o.Class, 1
 }
 
 // search runs the random plan of each seed, in order. It stops early once Order.Enough runs have failed.
@@ -294,14 +316,7 @@ func (h *hunter) shrink(p simulation.Plan, w workloads.Workload) {
 	chosen.Put(h.number)
 	h.options.ShrinkRuns, h.options.StopAtFirst = shrinkRuns, true
 	small, fails := simulation.Shrink(ctx, p, w, h.options)
-	if !fails {
-		return
+	if fails {
+		h.replacePlan(small.Plan, small.Outcome)
 	}
-	failure := simulation.NewFailure(small.Plan, small.Outcome, h.Bug, "")
-	failure.Replay = cmdline.Senkei("replay", "node/bugs/"+h.Bug+".json").String()
-	r := &h.result
-	r.Plan = &failure
-	r.New = true
-	r.Directed = small.Outcome.Class
-	r.Tries = 1
 }

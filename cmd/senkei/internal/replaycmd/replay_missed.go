@@ -2,11 +2,14 @@ package replaycmd
 
 import (
 	"fmt"
+	"reflect"
 
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
+	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/extras/replay/recording"
 )
 
 // This file handles a replay that ran differently from a recorded failure, and passed. A fix looks like that, but so
@@ -22,14 +25,23 @@ func provesNothing(cmd *cobra.Command, run string) string {
 }
 
 // recordMissedBug notes in the replay's directory that its store still has the recorded built-in bug. Every check of
-// that run is then unknown.
-func recordMissedBug(dir harness.Dir, bug string) error {
+// that run is then unknown. plan is the plan that was replayed, or nil if the run had none.
+func recordMissedBug(dir harness.Dir, bug string, plan *simulation.Plan) error {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return err
 	}
 
-	t.Problems = append(t.Problems, fmt.Sprintf("the replay missed the bug, which is still built in; `%s` shows it",
-		cmdline.Senkei("replay", bug)))
+	t.Problems = append(t.Problems, "the replay missed the bug, which is still built in; "+adviseOnMissedBug(bug, plan))
 	return dir.WriteTest(t)
+}
+
+// adviseOnMissedBug names a command that shows a bug. That is the replay of the bug's own plan, unless this very plan
+// has just missed it.
+func adviseOnMissedBug(bug string, missed *simulation.Plan) string {
+	own, err := readPlan(&recording.Recording{Plan: bug})
+	if err != nil || reflect.DeepEqual(&own.Plan, missed) {
+		return fmt.Sprintf("`%s` looks for it with random seeds", cmdline.Senkei("sim").Flag("bug", bug))
+	}
+	return fmt.Sprintf("`%s` shows it", cmdline.Senkei("replay", bug))
 }

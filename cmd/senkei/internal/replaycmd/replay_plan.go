@@ -146,7 +146,7 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	hasSameBug := given.Bug != "" && given.Bug == f.planBug && given.Node == ""
 	hasMissedBug := hasMissed && hasSameRules && hasSameBug
 	if hasMissedBug {
-		if err := recordMissedBug(dir, given.Bug); err != nil {
+		if err := recordMissedBug(dir, given.Bug, &given.Plan); err != nil {
 			return err
 		}
 	}

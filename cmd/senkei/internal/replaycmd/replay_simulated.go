@@ -36,7 +36,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 	case bug == "":
 		result.Notes = append(result.Notes, provesNothing(cmd, string(recorded.Dir)))
 	default:
-		if err := recordMissedBug(again.Dir, bug); err != nil {
+		if err := recordMissedBug(again.Dir, bug, nil); err != nil {
 			return err
 		}
 		if result, err = cli.CheckAfterRun(cmd, again.Dir, f.Limits); err != nil {
