@@ -476,7 +476,10 @@ func (lc *lifecycle) end() error {
 	now := lc.cluster.Now()
 	var failures []error
 	for _, s := range lc.steps {
-		if s.stage == inForce {
+		switch s.stage {
+		case injecting:
+			failures = append(failures, lc.recordUnconfirmed(s.attempt, now))
+		case inForce:
 			failures = append(failures, lc.endFault(s.attempt, now))
 		}
 	}

@@ -64,6 +64,18 @@ func (lc *lifecycle) recordFailedInjection(a *attempt) error {
 	return lc.recordHealing(a, a.part, nil, a.injected)
 }
 
+// recordUnconfirmed records an attempt whose injection was cancelled. It may have taken effect all the same, as a removal
+// does that the leader has appended. The fault ends at once, so it is certain for no time at all.
+func (lc *lifecycle) recordUnconfirmed(a *attempt, now time.Duration) error {
+	if r, ok := lc.recorder.(detailRecorder); ok {
+		r.Aim(targetsOf(a.fault))
+	}
+	if err := lc.recorder.Inject(a.step.id, a.fault.Kind(), a.describe(a.fault)+" (not confirmed)", a.fault, nil, now); err != nil {
+		return err
+	}
+	return lc.recordHealing(a, a.fault, nil, now)
+}
+
 // describe returns the history's text for f, which is the attempt's fault or a part of it.
 func (a *attempt) describe(f nemesis.Fault) string {
 	if a.triggered == "" {

@@ -45,7 +45,7 @@ func (i Intervention) Check() error {
 // String describes the intervention in words.
 func (i Intervention) String() string {
 	if i.Do == TimeOut {
-		return fmt.Sprintf("%s waits for a leader no longer", i.Node)
+		return fmt.Sprintf("%s's election timer fires", i.Node)
 	}
 	return fmt.Sprintf("%s message %d from %s to %s", i.Do, i.Number, i.From, i.To)
 }

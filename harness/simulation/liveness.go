@@ -19,8 +19,7 @@ import (
 // the majority to recover. It returns a description of the liveness failure, or "".
 func (r *runner) runLivenessPhase() (stuck string) {
 	r.loop.Issue(nil)
-	r.world.StopActions()
-	must(r.injector.End())
+	r.endFaults()
 	// Wait for pending administrative requests, such as membership changes. Each of them is answered or times
 	// out within twice the request timeout.
 	r.poll(r.plan.Safety+2*r.plan.Settings.RequestTimeout, func() bool { return !r.world.Changing() })
@@ -66,7 +65,7 @@ func (r *runner) awaitRecovery(majority []history.NodeID) (stuck string) {
 	end := r.world.Now() + r.plan.Liveness
 	r.poll(end, func() bool { return r.hasConverged(majority) })
 	if !r.hasConverged(majority) {
-		return r.describeStall(majority, "agree")
+		return r.describeStall(majority, "agree on a leader and its log")
 	}
 	members := r.world.Members(majority)
 	r.loop.Enlist(len(members), history.Readers, members)
@@ -102,8 +101,8 @@ func (r *runner) describeStall(majority []history.NodeID, what string) string {
 	if why == "" {
 		why = r.describeUnservedClients()
 	}
-	return fmt.Sprintf("%s did not %s within %v after all their faults had ended: %s",
-		textfmt.Enumerate(majority), what, r.plan.Liveness, why)
+	return fmt.Sprintf("%s did not %s within %s after all their faults had ended: %s",
+		textfmt.Enumerate(majority), what, textfmt.Duration(r.plan.Liveness), why)
 }
 
 // describeUnservedClients explains a liveness failure in which the nodes agree with each other but do not
@@ -123,5 +122,5 @@ func (r *runner) describeUnservedClients() string {
 		return fmt.Sprintf("in the whole run, no operation was carried out; %s. Does the node reply to requests?",
 			latest)
 	}
-	return "they were asked nothing"
+	return "they agree on a leader and its log"
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
+	"senkei/nemesis"
 )
 
 func TestTheLastCutIsInTheHistory(t *testing.T) {
@@ -19,6 +21,25 @@ func TestTheLastCutIsInTheHistory(t *testing.T) {
 	require.GreaterOrEqual(t, i, 0)
 	require.Equal(t, history.Never, o.History.Faults[i].To)
 	require.Empty(t, o.Counts.Faults, "the plan has none")
+}
+
+func TestARemovalThatIsStillUnderWayIsInTheHistoryButNotCounted(t *testing.T) {
+	const begin = 3 * time.Second
+	remove := nemesis.Member{Targets: nemesis.Targets{Names: []history.NodeID{"n2"}}}
+
+	for lasts, isConfirmed := range map[time.Duration]bool{time.Millisecond: false, 2 * time.Second: true} {
+		p := planOf(t, 1, "calm")
+		p.Operations, p.Final = nil, nil
+		p.Faults, p.Safety = Faults{{At: begin, For: time.Minute, Fault: remove}}, begin+lasts
+		o := Run(p, register, Options{})
+
+		removal := o.History.Faults[slices.IndexFunc(o.History.Faults, func(s history.Span) bool { return s.ID == 1 })]
+		require.Equal(t, history.Value(`["n2"]`), removal.Targets)
+		require.Equal(t, [2]time.Duration{begin, p.Safety}, [2]time.Duration{removal.Start, removal.End})
+		require.Equal(t, isConfirmed, removal.Certain().Start < removal.End)
+		require.Equal(t, isConfirmed, !strings.Contains(removal.Text, "not confirmed"))
+		require.Equal(t, isConfirmed, o.Counts.Faults["member"] == 1)
+	}
 }
 
 func TestLivenessIsJudgedInNearlyAllRuns(t *testing.T) {

@@ -275,8 +275,7 @@ func (p *statusPoller) Due(now time.Duration) (time.Duration, error) {
 func (r *runner) run() Outcome {
 	r.advanceTo(r.plan.Safety)
 	if r.hasUserNodeFailed() {
-		r.world.StopActions()
-		must(r.injector.End())
+		r.endFaults()
 		return r.buildOutcome("")
 	}
 	if r.shouldStop() {
@@ -287,6 +286,23 @@ func (r *runner) run() Outcome {
 	}
 	stuck := r.runLivenessPhase()
 	return r.buildOutcome(stuck)
+}
+
+// endFaults ends the plan's faults, and counts those that took effect.
+func (r *runner) endFaults() {
+	r.world.StopActions()
+
+	// Count first, because the injector then adds the faults that it had not yet confirmed.
+	faults := r.recorder.History(r.world.Now()).Faults
+	r.counts.Untriggered = countUntriggered(r.plan.Faults, faults)
+	r.counts.Faults = map[string]int{}
+	for _, s := range faults {
+		if s.ID < firstUnplannedFault {
+			r.counts.Faults[s.Kind]++
+		}
+	}
+
+	must(r.injector.End())
 }
 
 // shouldStop reports whether the run should end early.
@@ -379,13 +395,6 @@ func (r *runner) buildOutcome(stuck string) Outcome {
 	o.Counts.Operations, o.Counts.OK = r.loop.Counts().Total(), r.loop.Counts().OK
 	o.Counts.Events, o.Counts.GivenUp = r.world.Events(), r.recorder.givenUp
 	o.Counts.Leaders = len(o.History.Leaders)
-	o.Counts.Untriggered = countUntriggered(r.plan.Faults, o.History.Faults)
-	o.Counts.Faults = map[string]int{}
-	for _, s := range o.History.Faults {
-		if s.ID < firstUnplannedFault {
-			o.Counts.Faults[s.Kind]++
-		}
-	}
 	o.Verdict = r.check(o.History)
 	if !r.rules.Selects(sim.Liveness) {
 		stuck = ""

@@ -62,11 +62,12 @@ func ruleClass(key string) RuleClass {
 // IsDesign reports whether the finding is only a difference from the reference node's design.
 func (f Finding) IsDesign() bool { return ruleClass(f.Class) == Design }
 
-// noHarmSeen is the message prefix for a finding that is not a bug, but only a deviation from the reference
+// noHarmSeen is the signature's prefix for a finding that is not a bug, but only a deviation from the reference
 // node's design.
 const noHarmSeen = "differs from the node's design; no harm seen"
 
-// Rule returns the broken rule as text for the user, such as "durable before sent (I8)".
+// Rule returns the name of the broken rule, such as "durable before sent (I8)". It is the failure's signature, which
+// users keep in files of known failures, so it must not change.
 //
 // Design rules get a different text. They describe the details of Senkei's own Raft implementation, so breaking
 // one is not necessarily a bug. Their text begins with "differs from the node's design; no harm seen", and names
@@ -164,7 +165,8 @@ func (w *World) warn(ruleKey string, server raft.ID, text string) {
 }
 
 // crashWithFinding crashes a server that has panicked or flooded the network. It records a finding with the
-// given rule and text. short is a briefer description, for the trace.
+// given rule and text. short is a briefer description, for the trace. The history gets the crash too, so that a report
+// draws the node as down.
 func (w *World) crashWithFinding(s *server, ruleKey, text, short string) {
 	f := w.newFinding(ruleKey, s.id, text)
 	w.stopChecks(f)
@@ -173,6 +175,7 @@ func (w *World) crashWithFinding(s *server, ruleKey, text, short string) {
 	}
 	w.trace.recordMoment(w.now, s, "crash", short)
 	w.crash(s, false)
+	s.slot.endCrash = w.beginLastingFault(kindCrash, fmt.Sprintf("%s crashed on its own", s.slot.node), s.slot.node)
 }
 
 // isChecking reports whether the simulation is checking rules. Checking stops after the first serious

@@ -36,8 +36,8 @@ type slot struct {
 	// Note that some read-only calls, such as World.ReadClock and World.Answers, use it too, and so also count as
 	// a disturbance.
 	touchedAt time.Duration
-	// endCrash is called on restart, to report that the node is back up. disk.maybeCrashDuringSync sets it
-	// when it crashes the node. Until then it is nil.
+	// endCrash is called on restart, to report that the node is back up. It is nil until the node crashes
+	// during a write, or by its own fault.
 	endCrash func()
 }
 

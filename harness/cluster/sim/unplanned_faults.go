@@ -14,7 +14,7 @@ import (
 // The constants below are their kinds. Scheduled faults never use these names.
 const (
 	kindNoise    = "noise"    // background loss, duplication and delay of messages
-	kindCrash    = "crash"    // a server that dies during a write
+	kindCrash    = "crash"    // a server that dies during a write, or by its own fault
 	kindOperator = "operator" // a request of the careless administrator
 )
 

@@ -364,7 +364,14 @@ func TestAHealedMajorityAgreesWithoutTheRest(t *testing.T) {
 }
 
 func TestAPanicOfANodeIsAFinding(t *testing.T) {
-	f := &fixture{Assertions: require.New(t), World: New(defaultOptions()), t: t}
+	var down []history.NodeID
+	o := defaultOptions()
+	o.FaultOn = func(kind, _ string, targets ...history.NodeID) (end func()) {
+		require.Equal(t, "crash", kind)
+		down = targets
+		return func() { down = nil }
+	}
+	f := &fixture{Assertions: require.New(t), World: New(o), t: t}
 	f.advance(3 * time.Second)
 	f.slot("n1").server.inbox = append(f.slot("n1").server.inbox, input{kind: inputRequest}) // no such input
 	f.advance(time.Second)
@@ -373,6 +380,10 @@ func TestAPanicOfANodeIsAFinding(t *testing.T) {
 	f.ErrorContains(f.BrokenInvariant(), "panic")
 	_, err := f.Status(t.Context(), "n1")
 	f.Error(err, "it is down")
+
+	f.Equal([]history.NodeID{"n1"}, down, "the history has the crash")
+	f.must(f.Restart(t.Context(), "n1"))
+	f.Empty(down)
 }
 
 func TestOperatorTransfersButKeepsMembers(t *testing.T) {
