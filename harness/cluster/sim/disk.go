@@ -141,7 +141,7 @@ func (d *disk) finishWrites() {
 	written := d.writing
 	err := d.storage.write(written, d.onDurable)
 	if err != nil {
-		d.w.fail("disk protocol", d.server.id, err.Error())
+		d.failWrite(err)
 	}
 	clear(written)
 	d.startWrites()
@@ -184,7 +184,7 @@ func (d *disk) crash(power bool) {
 	if d.busy {
 		begun := d.writing[:dice.below(len(d.writing)+1)]
 		if err := d.storage.write(begun, func(uint64) {}); err != nil {
-			d.w.fail("disk protocol", d.server.id, err.Error())
+			d.failWrite(err)
 		}
 	}
 	if power {
@@ -226,4 +226,9 @@ func (d *disk) corruptEntry() bool {
 	dice := rng(draw(d.w.seed, drawCorruption, uint64(d.server.number), 0, d.crashes))
 	d.corrupt = shelf.Rot(found.Entries[dice.below(len(found.Entries))].Index)
 	return d.corrupt
+}
+
+// failWrite records that the storage has refused a write of its server.
+func (d *disk) failWrite(err error) {
+	d.w.fail("disk protocol", d.server.id, fmt.Sprintf("%s made a write that contradicts the contents of its disk: %v", d.server.id, err))
 }

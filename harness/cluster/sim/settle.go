@@ -134,7 +134,12 @@ func (w *World) Settle(core []history.NodeID) error {
 			return err
 		}
 	}
-	return w.Restart(ctx, core...)
+	for _, n := range core {
+		if err := w.Restart(ctx, n); err != nil {
+			return fmt.Errorf("%s cannot restart: %w", n, errors.Unwrap(err)) // err names the node too
+		}
+	}
+	return nil
 }
 
 // Write sends a test write, to check that the cluster can commit. Reads cannot show that, because a cluster may

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster/sim/internal/rulebook"
+	"senkei/internal/base/textfmt"
 	"senkei/node/limits"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -161,8 +162,8 @@ func (w *World) checkRequestDeadline(s *server) {
 	oldest, within := d.requests[0], w.opts.Replica.RequestTimeout
 	if waits := min(d.observed-oldest.observedAtArrival,
 		d.maxClock-oldest.clockAtArrival); waits > within+w.opts.Replica.ElectionTimeout {
-		w.fail(deadlineRuleKey, s.id, fmt.Sprintf("%s left request %d unanswered for %v; the limit is %v",
-			s.id, oldest.id, waits, within))
+		w.fail(deadlineRuleKey, s.id, fmt.Sprintf("%s left request %d unanswered for %s; the limit is %s",
+			s.id, oldest.id, textfmt.Duration(waits), textfmt.Duration(within)))
 	}
 }
 
@@ -254,7 +255,7 @@ func (w *World) checkCatchUp(s *server) {
 	}
 	if w.isServedSince(s, leader, since) {
 		w.warn(catchUpRuleKey, s.id, fmt.Sprintf(
-			"%s has been at entry %d for %v, although it hears %s, which has committed entry %d",
-			s.id, s.status.Commit, w.now-s.progressedAt, leader.id, leader.status.Commit))
+			"%s has been at entry %d for %s, although it hears %s, which has committed entry %d",
+			s.id, s.status.Commit, textfmt.Duration(w.now-s.progressedAt), leader.id, leader.status.Commit))
 	}
 }

@@ -47,7 +47,7 @@ func (d *disk) maybeCrashDuringSync(takes time.Duration) {
 			}
 			s.slot.touchedAt = w.now
 			if err := w.start(s); err != nil && !s.disk.corrupt {
-				w.fail("disk protocol", s.id, err.Error())
+				w.fail("disk protocol", s.id, fmt.Sprintf("%s cannot restart: %v", s.id, err))
 			}
 		})
 	})

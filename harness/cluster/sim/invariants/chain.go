@@ -1,6 +1,8 @@
 package invariants
 
 import (
+	"fmt"
+
 	"senkei/harness/cluster/sim/internal/rulebook"
 	"senkei/node/kv"
 	"senkei/node/kv/oracle"
@@ -121,7 +123,36 @@ func (l *Ledger) checkState(sv *server, s *replica.Status) {
 		if s.Applied == sv.log.base { // the state is exactly the snapshot's
 			broken = snapshotContent
 		}
-		l.fail(broken, sv, "%s has a wrong state after entry %d: applying the log leads to another one",
-			sv.id, s.Applied)
+		l.fail(broken, sv, "%s has a wrong state after %s: its keys, leases or client sessions differ from "+
+			"the result of the log up to entry %d", sv.id, l.describeStateChange(sv), s.Applied)
 	}
+}
+
+// describeStateChange says where a server's state has come from since it was last checked, as in "it installed a snapshot".
+func (l *Ledger) describeStateChange(sv *server) string {
+	switch {
+	case sv.hasInstalled:
+		return "it installed a snapshot"
+	case sv.hasRestarted:
+		return "it restarted from its disk"
+	case sv.firstApplied > sv.applied:
+		return "a step in which it applied nothing"
+	case sv.firstApplied < sv.applied:
+		return fmt.Sprintf("it applied entries %d to %d", sv.firstApplied, sv.applied)
+	}
+
+	text := fmt.Sprintf("it applied entry %d", sv.applied)
+	content := l.seen.find(sv.applied, l.chain.entries[sv.applied].term)
+	if command, err := kv.Decode(content.Data); err == nil && content.Kind == raft.Command {
+		text += " (" + describeCommand(&command) + ")"
+	}
+	return text
+}
+
+// describeCommand names a command in a few words, such as `put of key "k"`.
+func describeCommand(c *kv.Command) string {
+	if c.Op == kv.Transact {
+		return "transaction"
+	}
+	return fmt.Sprintf("%s of key %q", c.Op, c.Key)
 }

@@ -200,7 +200,7 @@ func (l *Ledger) checkRead(sv *server, read *replica.Read, floor uint64, result 
 		l.floor = max(l.floor, sv.applied)
 	}
 	if want := l.chain.store.Read(read.Query, sv.applied); !sameResult(&want, result) {
-		l.fail(trueReplies, sv, "%s answered a read of %s with %s instead of %s, its state at entry %d",
+		l.fail(trueReplies, sv, "%s gave a wrong answer to a read: the read of %s got %s instead of %s, the state at entry %d",
 			sv.id, formatFields(read.Query), formatFields(*result), formatFields(want), sv.applied)
 	}
 }
@@ -209,12 +209,16 @@ func (l *Ledger) checkRead(sv *server, read *replica.Read, floor uint64, result 
 func (l *Ledger) checkWatch(sv *server, w *kv.Watch, result *kv.Result) {
 	if result.Revision < w.After || result.Revision > max(w.After, sv.applied) {
 		l.fail(trueReplies, sv,
-			"%s sent a client that watches from revision %d on to revision %d, with its state at entry %d",
+			"%s told a watch that had reached revision %d to go on from revision %d, with its own state at entry %d",
 			sv.id, w.After, result.Revision, sv.applied)
 	}
 	if want := l.chain.store.Changes(*w, min(result.Revision, sv.applied)); !slices.Equal(want, result.Events) {
-		l.fail(trueReplies, sv, "%s told a client that watches %s of the changes %+v instead of %+v, up to entry %d",
-			sv.id, formatFields(w.Query), result.Events, want, result.Revision)
+		sent := "the wrong changes"
+		if len(result.Events) != len(want) {
+			sent = fmt.Sprintf("%s instead of %d", textfmt.Count(len(result.Events), "change"), len(want))
+		}
+		l.fail(trueReplies, sv, "%s sent a watch %s: up to entry %d, the watch of %s got %+v instead of %+v",
+			sv.id, sent, result.Revision, formatFields(w.Query), result.Events, want)
 	}
 }
 
@@ -238,10 +242,16 @@ func (l *Ledger) checkWatches(sv *server) {
 			firstID, firstMissed = id, missed
 		}
 	}
-	if firstMissed > 0 {
-		l.recordDesignDifference(promptWatches, sv, "%s applied entry %d and told watch %d nothing of %s",
-			sv.id, sv.applied, firstID, textfmt.Count(firstMissed, "change"))
+	if firstMissed == 0 {
+		return
 	}
+
+	cause := "applied entry"
+	if sv.hasInstalled {
+		cause = "installed a snapshot of entry"
+	}
+	l.recordDesignDifference(promptWatches, sv, "%s %s %d, but did not tell a waiting watch (request %d) of %s",
+		sv.id, cause, sv.applied, firstID, textfmt.Count(firstMissed, "change"))
 }
 
 // checkChange checks the successful reply to a membership change. The configuration in the reply must have
@@ -290,8 +300,8 @@ func (l *Ledger) checkRefused(sv *server, c *kv.Command) {
 	}
 	for _, e := range w.effects {
 		if e.result.Code == kv.Done {
-			l.fail(trueReplies, sv, "%s refused command %d of client %q for certain, which took effect at entry %d",
-				sv.id, c.Seq, c.Client, e.index)
+			l.fail(trueReplies, sv, "%s told client %q that its command %d had no effect, but it took effect at entry %d",
+				sv.id, c.Client, c.Seq, e.index)
 		}
 	}
 }
@@ -306,8 +316,9 @@ func (l *Ledger) checkResult(sv *server, c *kv.Command, w *committedCommand, res
 		}
 	}
 	e := w.effects[0]
-	l.fail(trueReplies, sv, "%s answered command %d of client %q with %s instead of %s, its result at entry %d",
-		sv.id, c.Seq, c.Client, formatFields(*result), formatFields(e.result), e.index)
+	l.fail(trueReplies, sv, "%s gave a wrong result for a client's %s: command %d of client %q got %s instead of %s, "+
+		"its result at entry %d",
+		sv.id, describeCommand(c), c.Seq, c.Client, formatFields(*result), formatFields(e.result), e.index)
 }
 
 // checkSessionlessWrite checks the result that a server returned for a command without a session. Such a
@@ -322,8 +333,8 @@ func (l *Ledger) checkSessionlessWrite(sv *server, c *kv.Command, result *kv.Res
 			return
 		}
 	}
-	l.fail(trueReplies, sv, "%s answered a %s of key %q with %s, which no committed entry explains",
-		sv.id, c.Op, c.Key, formatFields(*result))
+	l.fail(trueReplies, sv, "%s acknowledged a client's %s with a result that no committed entry explains: the result was %s",
+		sv.id, describeCommand(c), formatFields(*result))
 }
 
 // hashCommand returns the hash of an entry that holds the command.

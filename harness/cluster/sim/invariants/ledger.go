@@ -75,11 +75,14 @@ type server struct {
 	maxApplied      uint64 // highest applied index over all incarnations
 	configIndex     uint64 // index of the latest configuration in its log
 	sentSnapshot    uint64 // index of the latest snapshot that it sent and that was checked
+	hasRestarted    bool   // it has taken no step since a restart
 
 	// The following fields describe only the current step, and are reset for each step.
 	truncatedAt  uint64         // lowest index whose entry was removed or replaced, or maxIndex
 	changes      []configChange // configuration entries that this server created
 	lastProposal uint64         // index of the latest command that it appended as leader, or 0
+	firstApplied uint64         // index of the next entry to apply when the step began
+	hasInstalled bool           // it replaced its state with a snapshot
 }
 
 const maxIndex = ^uint64(0)
@@ -164,6 +167,7 @@ func (l *Ledger) Started(id raft.ID, found replica.Disk, disk Disk) {
 	sv.role = raft.Follower
 	sv.open = map[uint64]openRequest{}
 	sv.incarnations = sv.incarnations + 1
+	sv.hasRestarted = sv.incarnations > 1
 	sv.sentSnapshot = 0
 	sv.round = 0
 	sv.hard = found.Hard
@@ -228,7 +232,7 @@ func (l *Ledger) SteppedWithLog(id raft.ID, effects []replica.Effect, s replica.
 		sv.truncatedAt = maxIndex
 		sv.changes = sv.changes[:0]
 		sv.lastProposal = 0
-		applied := sv.applied
+		sv.firstApplied, sv.hasInstalled = sv.applied+1, false
 		led, end := sv.ledTerm, sv.log.last()
 		more := l.checkSent(sv, effects, &s)
 		l.copyUnwrittenEntries(sv, log)
@@ -240,11 +244,12 @@ func (l *Ledger) SteppedWithLog(id raft.ID, effects []replica.Effect, s replica.
 		}
 		l.checkState(sv, &s)
 		l.checkGrowth(sv, &s)
-		watchMayBeDue := sv.applied > applied || sv.newWatch
+		watchMayBeDue := sv.applied >= sv.firstApplied || sv.newWatch
 		if sv.hasWatch && watchMayBeDue {
 			l.checkWatches(sv)
 		}
 		sv.role, sv.configIndex = s.Role, s.ConfigurationIndex
+		sv.hasRestarted = false
 	})
 }
 
@@ -298,7 +303,7 @@ func (l *Ledger) checkCommittedEffects(sv *server, effects []replica.Effect) {
 			}
 		case replica.Persist:
 			if e.Install != nil {
-				sv.applied = e.Install.Meta.Index
+				sv.applied, sv.hasInstalled = e.Install.Meta.Index, true
 			}
 		case replica.Apply:
 			l.checkApply(sv, &e.Change)

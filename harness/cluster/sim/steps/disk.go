@@ -176,9 +176,9 @@ func (j *Judge) checkCompaction() {
 
 	if a.base.Index > want {
 		j.fail(ruleCompactionMargin,
-			"compacted its log up to entry %d, but had to keep the entries after %d for followers", a.base.Index, want)
+			"compacted its log up to entry %d, but should have kept the entries after %d for followers", a.base.Index, want)
 	} else if a.base.Index < want {
-		j.fail(ruleSizeLimits, "keeps its log from entry %d on, but had to compact it up to entry %d",
+		j.fail(ruleSizeLimits, "keeps its log from entry %d on, but should have compacted it up to entry %d",
 			a.FirstIndex, want)
 	}
 }

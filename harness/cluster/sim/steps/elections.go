@@ -100,13 +100,13 @@ func (j *Judge) checkElections() {
 		j.step.batched = true // make the later checks allow for the uncertainty
 		j.updateTally()
 	case a.electionState() != o.electionState:
-		j.fail(o.rule, "became %s after %s, but had to be %s", a.electionState(), j.describeInput(), o.electionState)
+		j.fail(o.rule, "reacted wrongly to %s: it became %s instead of %s", j.describeInput(), a.electionState(), o.electionState)
 	case a.Role == raft.Leader:
 	case o.resetsTimer:
 		j.checkNewWait()
 	case a.Wait != wait:
-		j.fail(ruleElectionTimers, "has %v left to wait for a leader after %s, instead of %v",
-			a.Wait, j.describeInput(), wait)
+		j.fail(ruleElectionTimers, "has a wrong election timer after %s: it has %v left instead of %v",
+			j.describeInput(), a.Wait, wait)
 	}
 }
 
@@ -131,7 +131,7 @@ func (j *Judge) describeInput() string {
 func (j *Judge) checkNewWait() {
 	v, wait, timeout := &j.voter, j.after.Wait, j.cfg.ElectionTimeout
 	if wait < timeout || wait >= 2*timeout {
-		j.fail(ruleElectionTimers, "waits %v for a leader, but had to begin a new wait of %v to %v",
+		j.fail(ruleElectionTimers, "did not reset its election timer correctly: it has %v left instead of %v to %v",
 			wait, timeout, 2*timeout)
 	}
 	if v.lastTimeouts == [2]time.Duration{wait, wait} {

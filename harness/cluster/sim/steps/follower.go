@@ -66,7 +66,7 @@ func (j *Judge) handleAppend(m *raft.Message) {
 // mismatch is reported as a violation of the given rule.
 func (j *Judge) checkLog(rule string, last, commit uint64) {
 	if a := j.after; a.LastIndex != last || a.Commit != commit {
-		j.fail(rule, "has %s, %d of them committed, after %s; it had to have %d and %d",
+		j.fail(rule, "has %s, %d of them committed, after %s; it should have %d and %d",
 			textfmt.Count(int(a.LastIndex), "entry"), a.Commit, j.describeInput(), last, commit)
 	}
 }

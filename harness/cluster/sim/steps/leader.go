@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/internal/base/textfmt"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -297,8 +298,8 @@ func (j *Judge) advanceLearners() {
 			return
 		}
 		if p.ready && b.mayChange() && b.Transferring == raft.None {
-			j.fail(ruleLearnerPromotion, "left %s a learner, although it had caught up within %v",
-				s.ID, j.raftClock-p.catchUpSince)
+			j.fail(ruleLearnerPromotion, "left %s a learner, although it had caught up within %s",
+				s.ID, textfmt.Duration(j.raftClock-p.catchUpSince))
 		}
 		p.catchUpTo = b.LastIndex
 		p.catchUpSince = j.raftClock

@@ -88,7 +88,7 @@ func (j *Judge) checkExpectedMessages() {
 	// earlier step had several inputs, so that the Judge could not predict the replies. If one of those replies
 	// had to wait for this write, the server sends it only now.
 	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
-		j.fail(ruleNoRedundantIO, "sent %s %s after %s", stray.To, describe(stray), j.describeInput())
+		j.fail(ruleNoRedundantIO, "sent %s a message that was not due: it sent %s after %s", stray.To, describe(stray), j.describeInput())
 	}
 }
 

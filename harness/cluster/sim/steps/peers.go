@@ -350,8 +350,8 @@ func (j *Judge) checkAppend(p *peer, m *raft.Message) {
 		index, commit = 0, 0
 	}
 	if m.Index != index || m.Commit != commit {
-		j.fail(ruleAppendSchedule, "sent %s %s, but had to go on after entry %d with commit %d",
-			p.id, describe(m), index, commit)
+		j.fail(ruleAppendSchedule, "sent %s an Append with the wrong previous entry or commit index: "+
+			"it sent %s, but should have gone on after entry %d with commit %d", p.id, describe(m), index, commit)
 	}
 	if m.Round != j.after.Round && !j.leaderChanged && p.probes == 0 {
 		j.fail(ruleReadSchedule, "sent %s round %d of reads in round %d", p.id, m.Round, j.after.Round)
@@ -401,7 +401,7 @@ func (j *Judge) checkPeerStatus() {
 			InflightEntries: p.entries, InflightBytes: p.bytes, Heard: j.raftClock - p.heardAt,
 		}
 		if reported[i] != want {
-			j.fail(ruleAppendSchedule, "reports %s as (%s), but its replies imply (%s)",
+			j.fail(ruleAppendSchedule, "tracks the progress of %s wrongly: it reports (%s), but the replies imply (%s)",
 				p.id, describePeer(reported[i]), describePeer(want))
 		}
 	}

@@ -61,7 +61,7 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 		return false
 	}
 	if a == nil || a.Err == nil || a.Err.Code != want {
-		j.fail(ruleErrorCodes, "did not refuse %s as %q", q, want)
+		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, want)
 	} else {
 		j.checkDefinite(q, a.Err)
 	}

@@ -153,7 +153,7 @@ func (j *Judge) replyTo(q *request) *replica.PeerReply {
 func (j *Judge) checkDispatch(q *request) {
 	a := j.after
 	if code := j.requiredRefusal(q); code != "" {
-		j.fail(ruleErrorCodes, "did not refuse %s as %q", q, code)
+		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, code)
 		return
 	}
 	switch {
@@ -307,7 +307,7 @@ func (j *Judge) checkSuccessTiming(q *request, a *answer) {
 		j.fail(rule, "did not answer %s, although nothing was left to wait for", q)
 	case a == nil:
 	case !must && !may && q.index > v.Applied:
-		j.fail(rule, "answered %s from its state at entry %d, but had to wait for entry %d", q, v.Applied, q.index)
+		j.fail(rule, "answered %s from its state at entry %d, but should have waited for entry %d", q, v.Applied, q.index)
 	case !must && !may:
 		j.fail(rule, "answered %s, which still had to wait for %s", q, waitsFor[q.stage])
 	default:
