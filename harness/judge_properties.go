@@ -8,9 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/expect"
-	"senkei/harness/report"
 	"senkei/history"
-	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/recovery"
 	"senkei/internal/harness/runcheck"
@@ -322,42 +320,6 @@ func repliesParsed(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(expect.Understood{})
-}
-
-const invariantsProperty = "Raft invariants"
-
-// brokenInvariant is the kind of the verdict on a broken rule of the simulator.
-const brokenInvariant checker.Kind = "broken-invariant"
-
-// invariants returns a property that is violated if the simulator found a broken Raft invariant. It applies
-// only to simulated runs, where the nodes' internal state is checked independently of the history.
-func invariants(r Recorded) (checker.Property, error) {
-	if !r.Test.traits().ChecksInvariants {
-		return nil, nil
-	}
-	rule := r.Test.brokenRule()
-	if r.Test.DesignOnly {
-		return asProperty(metadataProperty{report.DesignProperty, func() checker.Verdict {
-			return checker.Verdict{
-				Status: checker.Invalid, Kind: checker.DesignDiffers, Summary: rule.Name, Reason: textfmt.Sentence(rule.Reason),
-			}
-		}})
-	}
-	return asProperty(metadataProperty{invariantsProperty, func() checker.Verdict {
-		if r.Test.Broken != "" {
-			return checker.Verdict{
-				Status: checker.Invalid, Kind: brokenInvariant, Summary: "Raft invariant violated: " + rule.Name,
-				Reason: textfmt.Sentence(rule.Reason),
-			}
-		}
-		if r.Test.LivenessUnjudged {
-			return checker.Verdict{
-				Status: checker.Valid,
-				Reason: "Liveness was not checked, because too many disks were lost while the members changed.",
-			}
-		}
-		return checker.Verdict{Status: checker.Valid}
-	}})
 }
 
 // noCrashes checks that no server crashed with a failed assertion or a panic. Some are exempt; see

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"time"
@@ -72,6 +73,6 @@ func messagesBefore(b *cluster.Broken, t Test) *report.Trace {
 	first := slices.IndexFunc(d.Messages, func(m history.TraceEvent) bool { return m.At >= d.From })
 	first = max(first, 0)
 	d.Messages, d.Dropped = d.Messages[first:], d.Dropped+first
-	d.Mark(b.Node, b.At, b.Text)
+	d.Mark(b.Node, b.At, cmp.Or(b.Message, b.Text))
 	return d
 }

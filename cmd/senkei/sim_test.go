@@ -164,7 +164,8 @@ func TestRulesFlagLeavesOutDesignFindings(t *testing.T) {
 	const plan = "node/bugs/overloaded-write-parked.json"
 	code, stdout, stderr := senkei("replay", plan, "--store", t.TempDir())
 	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
-	require.Contains(t, stdout, "DESIGN FINDING: differs from the node's design; no harm seen")
+	require.Regexp(t, `DESIGN FINDING: n\d leads, but did not add a write`, stdout)
+	require.NotContains(t, stdout, "harm")
 	require.NotContains(t, stdout, "INVALID")
 	_, stdout, stderr = senkei("replay", plan, "--store", t.TempDir(), "--rules", "safety,liveness")
 	require.Contains(t, stdout, "Now: no finding", stderr)

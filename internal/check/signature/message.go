@@ -89,3 +89,24 @@ func OfRule(rule BrokenRule, seen Failures) Failures {
 
 // NoPanics is the rule of the simulator whose violations differ by their messages.
 const NoPanics = "no node panics"
+
+// ruleTitles lists the rewrites of [RuleTitle].
+var ruleTitles = []struct {
+	pattern     *regexp.Regexp
+	replacement string
+}{
+	{regexp.MustCompile(`^` + NoPanics), "panic"},
+	{regexp.MustCompile(`^no node floods the network$`), "flood"},
+	{regexp.MustCompile(`^a healed majority recovers$`), "liveness"},
+	{regexp.MustCompile(`^differs from the node's design; no harm seen \((D\d+) (.+), in .+\)$`), "$2 ($1)"},
+}
+
+// RuleTitle returns the name by which people are told of a simulator's rule, given its [BrokenRule.Name] or the line of
+// its signature. Those must not change, although some of them read as if the rule had held. Any other text is
+// returned as it is.
+func RuleTitle(name string) string {
+	for _, title := range ruleTitles {
+		name = title.pattern.ReplaceAllString(name, title.replacement)
+	}
+	return name
+}

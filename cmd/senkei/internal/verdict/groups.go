@@ -44,8 +44,8 @@ func describeMembers(g tally.Group) string {
 func exampleOf(g tally.Group) ExampleRun {
 	r := g.Example
 	return ExampleRun{
-		Title: g.Title() + ": " + describeMembers(g), Cause: r.Reason, Replay: r.Replay, Dir: r.Dir, doubts: r.Doubts,
-		isSecondary: !g.IsExplained(),
+		Title: signature.RuleTitle(g.Title()) + ": " + describeMembers(g), Cause: r.Reason, Replay: r.Replay, Dir: r.Dir,
+		doubts: r.Doubts, isSecondary: !g.IsExplained(),
 	}
 }
 
@@ -135,7 +135,7 @@ func OfFailedRun(t *tally.Tally, r runcommand.Checked) *Text {
 	if g.IsExplained() && g.Outcome != tally.Known {
 		return OfResult(r)
 	}
-	v := OfTally(t, g.Title())
+	v := OfTally(t, signature.RuleTitle(g.Title()))
 	e := exampleOf(g)
 	e.Title = ""
 	v.addExample(e)
@@ -157,6 +157,6 @@ func (v *Text) AddSkipped(names []string) {
 	}
 }
 
-// RuleOf returns the name of the rule that failures of the given class break, such as "no node panics" for
-// the class "panic".
-func RuleOf(class string) string { return sim.Finding{Class: class}.Rule() }
+// RuleOf returns the name of the rule that failures of the given class break, such as "leader completeness (I3)" for
+// the class "I3 leader completeness".
+func RuleOf(class string) string { return signature.RuleTitle(sim.Finding{Class: class}.Rule()) }
