@@ -2,10 +2,7 @@ package harness
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"senkei/checker"
 	"senkei/harness/report"
@@ -50,12 +47,8 @@ func (r Result) activity() string {
 	}
 	text := fmt.Sprintf("%s: %s ok, %s failed, %s unknown.", textfmt.Count(c.Total(), "operation"),
 		textfmt.Number(c.OK), textfmt.Number(c.Failed), textfmt.Number(c.Unknown))
-	var faults []string
-	for _, kind := range slices.Sorted(maps.Keys(r.Faults)) {
-		faults = append(faults, textfmt.Number(r.Faults[kind])+" "+kind)
-	}
-	if len(faults) == 0 {
+	if len(r.Faults) == 0 {
 		return text + " No faults were recorded."
 	}
-	return text + " Faults: " + strings.Join(faults, ", ") + "."
+	return text + " Faults: " + textfmt.FaultCounts(r.Faults) + "."
 }

@@ -69,7 +69,7 @@ var faultLooks = map[string]faultLook{
 	"bandwidth": {classSlow, "throttled"},
 	"reset":     {classSlow, "resets"},
 	"flap":      {classSlow, "flapping"},
-	"noise":     {classSlow, "noise"}, // the simulator's, on all links
+	"noise":     {classSlow, "unreliable"}, // the simulator's, on all links
 
 	"member":  {classOther, "removed"},
 	"clients": {classOther, "no clients"},

@@ -192,11 +192,10 @@ type fact struct{ Name, Value string }
 // compared by index.
 func facts(r Run) []fact {
 	t, result := r.Test, r.Result
-	kinds := make([]string, 0, len(result.Faults))
-	for kind, n := range result.Faults {
-		kinds = append(kinds, fmt.Sprintf("%d %s", n, kind))
+	injected := ""
+	if len(result.Faults) > 0 {
+		injected = textfmt.FaultCounts(result.Faults)
 	}
-	slices.Sort(kinds)
 	counted := func(n int) string {
 		if result.Verdict == "" && result.Counts.Total() == 0 {
 			return "" // the history has not been counted yet
@@ -214,7 +213,7 @@ func facts(r Run) []fact {
 		{"runtime", cmdline.RuntimeName(t.Runtime)},
 		{"workload", t.Workload},
 		{"faults planned", strings.Join(t.Nemesis, ", ")},
-		{"faults injected", strings.Join(kinds, ", ")},
+		{"faults injected", injected},
 		{"planted bug", t.Bug},
 		{"nodes", strconv.Itoa(len(t.Nodes))},
 		{"clients", strconv.Itoa(t.Clients)},

@@ -3,7 +3,6 @@ package verdict
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -284,11 +283,7 @@ func describeEvents(r harness.Result) string {
 }
 
 // FormatFaultCounts lists how often each kind of fault happened.
-func FormatFaultCounts(counts map[string]int) string {
-	return textfmt.JoinNames(slices.Sorted(maps.Keys(counts)), func(kind string) string {
-		return fmt.Sprintf("%d %s", counts[kind], kind)
-	})
-}
+func FormatFaultCounts(counts map[string]int) string { return textfmt.FaultCounts(counts) }
 
 // listedOperationsMax limits how many operations are listed for one violation.
 const listedOperationsMax = 10
