@@ -134,8 +134,8 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 		Situations: r.Situations, NotTested: r.NotTested, Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
 		Started: t.Started, Duration: time.Duration(r.Duration),
 		Snapshots: r.Observed.Snapshots, MembershipChanges: r.Observed.MembershipChanges, NodeArgs: t.NodeArgs,
-		Verdict: r.Checks, Consistency: r.Consistency, Expectations: r.Expectations, Diagnosis: dir.diagnosis(),
-		History: h.History, All: h.ByKeyIfSampled(),
+		Verdict: withoutStoppedChecks(r.Checks), Consistency: r.Consistency, Expectations: r.Expectations,
+		Diagnosis: dir.diagnosis(), History: h.History, All: h.ByKeyIfSampled(),
 		Notes: slices.Concat(r.Notes, describeMissed(t.Missed)), Alongside: dir.files().LinkedFiles(),
 	}
 }

@@ -32,10 +32,21 @@ func (s rewordedScanner) Scan(keys iter.Seq2[string, []history.Op], faults []his
 	return s.reword(s.Scanner.Scan(keys, faults))
 }
 
+// stoppedSubject marks the verdict of a check that passed, but only as far as the run went.
+const stoppedSubject = "stopped"
+
+// withoutStoppedChecks returns the verdict on a run without those parts, which a table of checks would show as valid.
+func withoutStoppedChecks(run checker.Verdict) checker.Verdict {
+	run.Parts = slices.DeleteFunc(slices.Clone(run.Parts), func(v checker.Verdict) bool {
+		return v.Status == checker.Valid && v.Subject == stoppedSubject
+	})
+	return run
+}
+
 // dropWarning turns the warning of a check that passed into a detail. It suits a check that needs the end of the run.
 func dropWarning(v checker.Verdict) checker.Verdict {
 	if v.Status == checker.Valid && v.Kind != checker.Measurement {
-		v.Kind, v.Summary = checker.Measurement, "no violation was seen"
+		v.Kind, v.Subject, v.Summary = checker.Measurement, stoppedSubject, "no violation was seen"
 		v.Reason = fmt.Sprintf("The run was stopped before the check %q was complete.", v.Property)
 	}
 	return v

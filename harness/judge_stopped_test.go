@@ -111,3 +111,19 @@ func TestAFailedAssertionSkipsStepsWithoutAWarning(t *testing.T) {
 	require.Equal(t, failedProgramCheck, r.Checks.Kind, r.Reason)
 	requireNoWarnings(t, dir, r)
 }
+
+func TestAReportShowsNoStoppedCheckAsValid(t *testing.T) {
+	parts := []checker.Verdict{
+		{Property: "diverged", Status: checker.Invalid},
+		{Property: "finished", Status: checker.Valid, Kind: checker.Measurement},
+		{Property: "stopped", Status: checker.Valid},
+	}
+	for i, part := range parts {
+		parts[i] = dropWarning(part)
+	}
+
+	r := Result{Checks: checker.Merge("run", parts...)}
+	shown := withoutStoppedChecks(r.Checks)
+	require.Equal(t, parts[:2], shown.Parts)
+	require.Equal(t, parts, r.Checks.Parts, "result.json keeps all")
+}

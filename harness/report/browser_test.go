@@ -263,6 +263,7 @@ func jumpsToTheViolation(t *testing.T, browser context.Context) {
 	p.Do(chromedp.Click("#jump"))
 	p.Until(rangeText + `.startsWith("17.1")`)
 	require.Equal(t, "k7", eval[string](p, `document.getElementById("key").value`))
+	require.False(t, eval[bool](p, `document.getElementById("other-keys").hidden`), "the legend explains the pale bars")
 	p.Do(chromedp.Focus("#plots"), chromedp.KeyEvent(","), chromedp.KeyEvent("."))
 	details := eval[string](p, tipText)
 	for _, part := range []string{"read → 5713", "the violation", "client 7", "18.902100 s", "300 µs"} {

@@ -256,3 +256,37 @@ func TestAViolationWithoutOperationsShowsTheLanesUpToIt(t *testing.T) {
 	r.Facts.Window = &recorded.Window{From: seconds(80), To: seconds(80)}
 	require.Equal(t, []string{"n1: ", "n2: paused"}, summaries(newPage(r).Failure), "the history ended long before")
 }
+
+func TestTheLanesOfASimulationReachAFailureAtOrAfterItsLastEvent(t *testing.T) {
+	r := runOf([]history.Span{aimed("pause", `["n2"]`, 1, 2), aimed("crash", `["n1"]`, 2, 2)}, answer("n1", history.OK, 1, 1))
+	r.History.Faults[1].To = history.Never
+	r.Verdict, r.Runtime, r.Duration = checker.Verdict{Status: checker.Invalid, Summary: "n1 panicked"}, "sim", 0
+
+	for _, at := range []float64{2, 3, 62} {
+		r.Facts = &recorded.Facts{Window: &recorded.Window{From: seconds(at), To: seconds(at)}}
+		view := newPage(r).Failure
+		require.Equal(t, []string{"n1: crashed", "n2: paused"}, summaries(view))
+		require.Equal(t, at < 10, view.Ticks[len(view.Ticks)-1].Strong, "a long wait would crowd out the faults")
+
+		down, paused := view.Lanes[0].Stripes[0], view.Lanes[1].Stripes[0]
+		require.InDelta(t, view.Right, down.X+down.W, 1)
+		require.InDelta(t, down.X, paused.X+paused.W, 1, "a healed fault keeps its end")
+	}
+}
+
+func TestLanesOnANarrowScreenKeepAnAxisAndTheFailure(t *testing.T) {
+	for _, at := range []float64{0.2, 7, 16, 20} {
+		r := runOf([]history.Span{aimed("pause", `["n1"]`, 0.1, 19)}, answer("n1", history.OK, 20, 20))
+		r.Verdict = checker.Verdict{Status: checker.Invalid, Summary: "a node crashed"}
+		r.Facts = &recorded.Facts{Window: &recorded.Window{From: seconds(at), To: seconds(at)}}
+		view := newPage(r).Failure
+
+		ticks := view.ListedTicks()
+		require.GreaterOrEqual(t, len(ticks), 3)
+		require.Equal(t, fmt.Sprintf("%.3f s", at), ticks[len(ticks)-1].Text)
+		for i, tick := range ticks[1:] {
+			require.Greater(t, tick.X-ticks[i].X, view.Span()/6, "the labels need room")
+		}
+		require.Contains(t, rendered(t, r), `<li class="axis">`)
+	}
+}

@@ -219,7 +219,7 @@ func newPage(r Report) *page {
 		p.Banner.Reason = "" // the explanation right below starts with the same sentence
 	}
 	if p.Explanation == nil {
-		p.Failure = newFailureView(r, c, nodes)
+		p.Failure = newFailureView(r, c, nodes, sum.answers)
 	}
 	if r.Verdict.Status == checker.Invalid {
 		p.Paste = Markdown(r)

@@ -236,9 +236,12 @@ func (v *viewBuilder) x(e event) float64 { return v.axis.place(e, v.Left, v.Righ
 // failureLookBack is how much of the time before a failure [newFailureView] shows, at least.
 const failureLookBack = 10 * time.Second
 
+// simulatorRuntime is the [Report.Runtime] of a run whose nodes are simulated state machines.
+const simulatorRuntime = "sim"
+
 // newFailureView draws the lanes alone, for a violation that no operations prove, such as a store that never serves
 // again. It returns nil if there is nothing to draw.
-func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
+func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers) *violationView {
 	if r.Verdict.Status != checker.Invalid || !c.timed || len(nodes.stripes) == 0 {
 		return nil
 	}
@@ -248,13 +251,26 @@ func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
 	from, to, hasMoment := int64(0), c.end, false
 	if r.Facts != nil && r.Facts.Window != nil && r.Facts.Window.To > 0 {
 		window := r.Facts.Window
-		hasMoment = window.To.Microseconds() <= c.end
-		to = min(window.To.Microseconds(), c.end)
+		latest := c.end
+		if r.Runtime == simulatorRuntime {
+			latest += failureLookBack.Microseconds()
+		}
+		if hasMoment = window.To.Microseconds() <= latest; hasMoment {
+			to = window.To.Microseconds()
+		}
 		from = max(min(window.From.Microseconds(), to-failureLookBack.Microseconds()), 0)
 	}
 
-	// An axis of only two events is linear. The margin shows what followed the failure.
-	end := min(to+(to-from)/10, c.end)
+	// The margin shows what followed the failure. A simulation goes on after the last event of its history, which is
+	// often the very crash or election that explains the failure.
+	end := to + (to-from)/10
+	if r.Runtime == simulatorRuntime && end > c.end {
+		c.end, r.History.Faults = end, prolongUnhealed(r.History.Faults, end)
+		nodes = newNodeHistory(r, c, answers)
+	}
+	end = min(end, c.end)
+
+	// An axis of only two events is linear.
 	v := viewBuilder{violationView: &violationView{Timed: true}, report: r, clock: c, nodes: nodes, lo: -2, hi: history.Never - 1}
 	v.Left, v.Right, v.Width = viewGutter/2, viewWidth-30, viewWidth
 	v.axis = eventAxis{events: []event{{v.lo, from}, {v.hi, end}}, x: []float64{v.Left, v.Right}}
@@ -273,6 +289,17 @@ func newFailureView(r Report, c clock, nodes *nodeHistory) *violationView {
 	return v.violationView
 }
 
+// prolongUnhealed returns a copy of faults in which those that never ended last until end, in microseconds.
+func prolongUnhealed(faults []history.Span, end int64) []history.Span {
+	faults = slices.Clone(faults)
+	for i, f := range faults {
+		if f.To == history.Never {
+			faults[i].End = time.Duration(end) * time.Microsecond
+		}
+	}
+	return faults
+}
+
 // markFailure adds a strong tick, and removes the labels of other ticks that would run into its label.
 func (v *viewBuilder) markFailure(us int64) {
 	failure := viewTick{X: v.x(eventAt(us)), Text: v.clock.stamp(us, 3), Strong: true}
@@ -283,6 +310,24 @@ func (v *viewBuilder) markFailure(us int64) {
 	}
 	v.Ticks = append(v.Ticks, failure)
 	v.addNote("The failure was complete at " + failure.Text + ".")
+}
+
+// ListedTicks returns the ticks for the list that replaces the drawing on a narrow screen: the failure, and as many of
+// the others as have room. A list of operations needs none, because it gives the times of each.
+func (v *violationView) ListedTicks() (ticks []viewTick) {
+	if len(v.Bars) > 0 {
+		return nil
+	}
+
+	gap := v.Span() / 5
+	for _, t := range v.Ticks {
+		isNear := func(other viewTick) bool { return math.Abs(other.X-t.X) < gap }
+		isNearFailure := slices.ContainsFunc(v.Ticks, func(other viewTick) bool { return other.Strong && isNear(other) })
+		if t.Strong || !isNearFailure && !slices.ContainsFunc(ticks, isNear) {
+			ticks = append(ticks, t)
+		}
+	}
+	return ticks
 }
 
 // Percent returns a width as a share of the plot's width, for the list that replaces the drawing.

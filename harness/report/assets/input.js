@@ -106,6 +106,7 @@ class Input extends Motion {
       this.state.key = input.value === "" ? -1 : keys.indexOf(input.value);
       input.setAttribute("aria-invalid", String(input.value !== "" && this.state.key < 0));
       const { key } = this.state, of = this.run.ops.key;
+      document.getElementById("other-keys").hidden = key < 0;
       this.fold((row) => key < 0 || row.ops.some((i) => of[i] === key));
       this.redraw();
     });
