@@ -95,7 +95,7 @@ var ruleTitles = []struct {
 	pattern     *regexp.Regexp
 	replacement string
 }{
-	{regexp.MustCompile(`^` + NoPanics), "panic"},
+	{regexp.MustCompile(`^` + NoPanics + `(: panicked)?`), "panic"},
 	{regexp.MustCompile(`^no node floods the network$`), "flood"},
 	{regexp.MustCompile(`^a healed majority recovers$`), "liveness"},
 	{regexp.MustCompile(`^differs from the node's design; no harm seen \((D\d+) (.+), in .+\)$`), "$2 ($1)"},
