@@ -208,7 +208,7 @@ func (f follower) drawFirstCommand() string {
 
 var (
 	targetsField = regexp.MustCompile(`targets: [\w-]+`)
-	timeFields   = regexp.MustCompile(`at: \w+, for: \w+`)
+	timeFields   = regexp.MustCompile(`at: \w+, for: [1-9]\w*`) // some kinds must last 0s
 )
 
 // drawSchedule returns one of the kind's examples with other targets. Its fault is too short for a failover, long enough
