@@ -2,6 +2,7 @@ package isolation
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -153,5 +154,28 @@ func TestExplainedReadsIncludeOwnAppends(t *testing.T) {
 		if c.tells != "" {
 			require.Equal(t, []string{c.tells}, why.Sentences)
 		}
+	}
+}
+
+func TestAnIncompatibleReadHidesNoAbortedRead(t *testing.T) {
+	add := func(v history.Value, outcome txn.Outcome) tx {
+		return tx{outcome: outcome, ops: []history.Micro{{F: history.Append, Key: "x", Value: v}}}
+	}
+	read := func(v history.Value) tx {
+		return tx{outcome: txn.Committed, ops: []history.Micro{{F: history.Read, Key: "x", Value: v}}}
+	}
+
+	for list, abortedReads := range map[history.Value]int{"[2]": 1, "[3,2]": 1, "[3]": 0} {
+		o := oracle{lists: true, txs: []tx{
+			add("1", txn.Committed), read("[1]"), add("2", txn.Aborted), add("3", txn.Committed), read(list),
+		}}
+		for i := range o.txs {
+			o.txs[i].client, o.txs[i].begin, o.txs[i].end = 1, 2*i, 2*i+1
+		}
+
+		report := Examine(o.history()).Report(t.Context(), PL2)
+		require.Equal(t, string(Incompatible), report.Why[0].Name, "the signature depends on it")
+		require.Len(t, report.Why, 1+abortedReads, list)
+		require.Equal(t, abortedReads > 0, slices.Contains(report.Anomalies, Finding{AbortedRead, 1}), list)
 	}
 }

@@ -155,6 +155,12 @@ func (e *Examination) addExplanations(ctx context.Context, report *Report, why m
 			refutations = append(refutations, f)
 		}
 	}
+	// Two reads often disagree because one of them has an element that was rolled back.
+	isIncompatible := func(f Refutation) bool { return f.anomaly() == Incompatible }
+	aborted := slices.IndexFunc(e.r.flaws, func(f Flaw) bool { return f.Anomaly == AbortedRead })
+	if aborted >= 0 && report.Level != ReadUncommitted && slices.ContainsFunc(refutations, isIncompatible) {
+		refutations = append(refutations, e.r.explainFlaw(&e.r.flaws[aborted]))
+	}
 	_, cycles := e.findCycles(ctx)
 	count := maps.Clone(cycles)
 	maps.Copy(count, e.r.flawCount)

@@ -3,6 +3,7 @@ package isolation
 import (
 	"slices"
 
+	"senkei/history"
 	"senkei/history/txn"
 )
 
@@ -67,6 +68,7 @@ func (r *record) traceReads() {
 			}
 		}
 	}
+	r.findAbortedInIncompatible()
 	r.indexReaders(all)
 	r.hasPredecessor, r.lastKnown = make([]bool, len(r.writer)), make([]keyVersion, len(r.h.Keys))
 	for _, next := range r.next {
@@ -76,6 +78,45 @@ func (r *record) traceReads() {
 	}
 	for k := range r.lastKnown {
 		r.lastKnown[k] = r.endOfSequence(keyVersion(k))
+	}
+}
+
+// findAbortedInIncompatible adds a flaw for each incompatible read that has an element of an aborted transaction. Such a
+// read cannot be traced to a version, but the aborted element is often the reason why it disagrees with the other reads.
+func (r *record) findAbortedInIncompatible() {
+	if r.flawCount[Incompatible] == 0 {
+		return
+	}
+
+	type element struct {
+		key   int32
+		value history.Value
+	}
+	aborted := map[element]int32{}
+	for i, v := range r.h.Versions {
+		if v.Writer >= 0 && r.h.Txns[v.Writer].Outcome == txn.Aborted {
+			aborted[element{v.Key, history.Value(r.h.Show(v.Value))}] = int32(i)
+		}
+	}
+
+	for _, f := range r.h.Flaws {
+		if f.Kind != txn.Incompatible {
+			continue
+		}
+		op, found := r.h.Ops[f.Op], int32(none)
+		if at := r.abortedAt[op.Key()]; at < op.Version { // the reads still agree there
+			found = r.h.Orders[op.Key()][at]
+		}
+		for value := range f.Rest.Elements() {
+			if v, ok := aborted[element{op.Key(), value}]; ok && found == none {
+				found = v
+			}
+		}
+
+		if found != none {
+			reader := r.h.TxnOf(f.Op)
+			r.addFlaw(AbortedRead, reader, int(f.Op)-int(r.h.Txns[reader].First), r.h.Versions[found].Writer, found)
+		}
 	}
 }
 

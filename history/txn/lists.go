@@ -150,6 +150,7 @@ func (b *Builder) recordIncompatible(key int32, elements string) int32 {
 	b.recordFlaw(Flaw{
 		Kind: Incompatible, Other: l.longestReadOp, Element: b.internVersion(key, b.internValue(read[common])),
 		Instead: b.internVersion(key, b.internValue(longest[common])), IsLast: common == len(read)-1,
+		Rest: history.List(read[common:]...),
 	})
 	return int32(common)
 }

@@ -150,6 +150,9 @@ type Flaw struct {
 	Instead int32
 	// IsLast is set if an Incompatible read is known to end with Element, apart from its own appends.
 	IsLast bool
+	// Rest lists the elements that an Incompatible read has from Element on, apart from its own appends. It is
+	// Absent if they are not known.
+	Rest history.Value
 }
 
 // FlawKind classifies a Flaw.
