@@ -137,6 +137,56 @@ func TestASwapDoesNotCountAsTheLastWrite(t *testing.T) {
 	require.Equal(t, test.Recovery.Writes.LastWrite, r.Facts.Outage.From)
 }
 
+// lazyStore is a fake cluster that hides its data from its restart until the next update, as a Raft does whose new leader
+// appends no empty entry. Its node n3 never serves again, so that the probe gets stuck before the workload's keys.
+type lazyStore struct {
+	damagedStore
+	hasLostData bool // the old keys stay empty
+	isApplied   bool
+	oldKeys     map[string]bool
+}
+
+func (s *lazyStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
+	return s, nil
+}
+
+func (s *lazyStore) Invoke(p history.Process, n history.NodeID, in history.Input) {
+	if s.restartedAt == 0 {
+		s.oldKeys[in.Key] = true
+		s.fake.Invoke(p, n, in)
+		return
+	}
+
+	s.isApplied = s.isApplied || !in.ReadOnly()
+	if n == "n3" && in.ReadOnly() || s.oldKeys[in.Key] && (s.hasLostData || !s.isApplied) {
+		in.Key = "none"
+	}
+	s.fake.Invoke(p, n, in)
+}
+
+func TestAStuckProbeStillFindsTheWritesThatComeBack(t *testing.T) {
+	for _, hasLostData := range []bool{false, true} {
+		s := &lazyStore{hasLostData: hasLostData, oldKeys: map[string]bool{}}
+		s.fake = newFake()
+		test := Test{
+			Runtime: "local", Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1, StaleReads: true,
+			Time: Duration(3 * time.Second), Recover: Duration(5 * time.Second),
+		}
+		parts := Parts{
+			Runtime: s, Workload: workloads.Register(),
+			Schedule: nemesis.Schedule{{At: 2 * time.Second, For: 2 * time.Second, Fault: killFragile}},
+		}
+		parts.Workload.Timeline = nil // to save time
+
+		dir, err := NewDir(t.TempDir(), "lazy", time.Now())
+		require.NoError(t, err)
+		require.NoError(t, Run(t.Context(), test, parts, dir))
+		r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
+		require.NoError(t, err)
+		require.Equal(t, hasLostData, hasPart(r, checker.Invalid, checker.LostForGood), r.Reason)
+	}
+}
+
 // restrictedStore is a fake cluster that refuses some requests by design, from its start on.
 type restrictedStore struct {
 	damagedStore

@@ -77,8 +77,11 @@ func (s *script) describeFailure(b *Baseline, until time.Duration) *Gap {
 // CrossCheck resumes a stopped probe, to find out whether a correct design could explain its gaps. Keys and roles may
 // have moved, and old revisions may be gone. So each step that failed is offered to every node in turn, at a new
 // revision. Its gap is conclusive if no node serves it even so. No operation may be open.
+//
+// After that, the probe reads the workload's keys that it has not reached.
 func (p *Probe) CrossCheck() {
 	p.isStopped = false
+	p.stages = []func(time.Duration){p.beginRereads}
 	for _, s := range p.failed {
 		if s.gap.Conclusive || s.survey != nil {
 			continue

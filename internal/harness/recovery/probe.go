@@ -37,6 +37,7 @@ type Probe struct {
 
 	waiting      []func() *script // the scripts of the workload's keys that have not begun
 	waitingUntil time.Duration    // when they are given up, on a real clock
+	hasRead      map[string]bool  // the workload's keys whose scripts have had a success
 
 	updater       int // the position in Clients.Nodes of a node that has stored something
 	hasStored     bool
@@ -53,7 +54,7 @@ func (b *Baseline) NewProbe(now time.Duration) *Probe {
 	b.copies = b.countCopies()
 	p := &Probe{
 		baseline: b, open: map[history.Process]*script{}, lastProgress: now, hasServed: map[history.NodeID]bool{},
-		intermittence: intermittence{failedAt: map[stepAttempt]time.Duration{}, lastServed: now},
+		hasRead: map[string]bool{}, intermittence: intermittence{failedAt: map[stepAttempt]time.Duration{}, lastServed: now},
 	}
 
 	switch {
@@ -134,6 +135,40 @@ func (p *Probe) beginOldKeys(now time.Duration) {
 			return &script{steps: b.oldKeySteps(key, nodes[i%len(nodes)]), oldKey: key, via: p.updater}
 		})
 	}
+}
+
+// beginRereads reads the workload's keys that the probe has not reached, the newest first. A store may show its last
+// writes only after a further update, and they would otherwise count as lost. These reads demand nothing.
+func (p *Probe) beginRereads(now time.Duration) {
+	if !p.hasStored {
+		return
+	}
+	b := p.baseline
+	p.waitingUntil = now + oldKeysTime
+
+	for _, key := range slices.Backward(b.order) {
+		if p.hasRead[key] {
+			continue
+		}
+		p.waiting = append(p.waiting, func() *script {
+			return &script{steps: p.rereadSteps(), oldKey: key}
+		})
+	}
+}
+
+// rereadSteps returns the steps that read a key through each node that serves. One is not enough, because a node may pass
+// updates on without applying them.
+func (p *Probe) rereadSteps() (steps []step) {
+	b := p.baseline
+	for _, n := range b.clients.Nodes {
+		for _, read := range b.stepsOf(reading...) {
+			if p.hasServed[n] {
+				read.node = n
+				steps = append(steps, read)
+			}
+		}
+	}
+	return demanding(anyResult, steps)
 }
 
 func (p *Probe) beginVariants(time.Duration) {
@@ -249,6 +284,9 @@ func (p *Probe) Done(op history.Op) {
 	p.baseline.nameClient(&op)
 	if op.Outcome == history.OK && op.In.F != history.Follow { // a follow may not have reached the node
 		p.hasServed[op.Node] = true
+	}
+	if op.Outcome == history.OK && s.survey == nil {
+		p.hasRead[s.oldKey] = true
 	}
 	if formOf(op.In).stores() && hadEffect(op) {
 		p.hasStored, p.updater = true, s.via
