@@ -173,6 +173,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}
+	j.signShortestProof(&r, h)
 
 	r.Notes = slices.Concat(r.Notes, t.problemNotes(r.Checks), t.Notes)
 	if r.Checks.Status == checker.Valid {
@@ -186,7 +187,6 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		r.CheckDescription = t.checkCommand()
 	}
 	r.sortNotes(t)
-	j.dir.sign(&r, t, h.Lookup(), j.wrongAnswers)
 	if j.VerdictOnly {
 		j.result = r
 		return nil

@@ -11,7 +11,9 @@ import (
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/judge"
 	"senkei/internal/check/signature"
+	"senkei/internal/check/violation"
 	"senkei/internal/harness/assertions"
 	"senkei/internal/harness/promise"
 	"senkei/internal/harness/recovery"
@@ -82,6 +84,23 @@ func (d Dir) signStored(r *Result) {
 	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
 	d.sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil }, wrongAnswers{})
 	r.Signature, r.Failures = signed.Signature, signed.Failures
+}
+
+// signShortestProof signs r, and lets it explain the violation with the shortest proof among those that leave its
+// signatures as they are. Users keep signatures, and shrinking follows the first.
+func (j *runJudge) signShortestProof(r *Result, h *judge.History) {
+	j.dir.sign(r, j.test, h.Lookup(), j.wrongAnswers)
+
+	isSame := func(a, b signature.Failure) bool { return a.Entry() == b.Entry() && a.Former == b.Former }
+	for _, simpler := range violation.Simpler(r.Checks, h.Faults) {
+		other := *r
+		other.Checks, other.Reason = simpler, simpler.Reason
+		j.dir.sign(&other, j.test, h.Lookup(), j.wrongAnswers)
+		if slices.EqualFunc(other.Failures, r.Failures, isSame) {
+			*r = other
+			return
+		}
+	}
 }
 
 // sign sets the signature and the failures of r, the result of the run in d.

@@ -24,6 +24,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/internal/check/judge"
+	"senkei/internal/check/violation"
 )
 
 // ErrUnreported means that the time ran out before the report was made.
@@ -264,6 +265,9 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 		v = withWatches(guarded, h, v, p.Limits)
 	}
 	release()
+	if simpler := violation.Simpler(v, h.Faults); len(simpler) > 0 {
+		v = simpler[0]
+	}
 	v = r.doubtIfKeyIgnored(v)
 	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)
 	p.reportRevisions(search, r)

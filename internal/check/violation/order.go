@@ -31,6 +31,71 @@ func Compare(a, b checker.Verdict, faults []history.Span) int {
 	)
 }
 
+// Simpler returns copies of the merged verdict v that each explain another key's violation, the shortest proof first. It
+// offers only violations of the same kind that have a shorter proof, and that the faults explain as well.
+//
+// [Compare] leaves the length of a proof out, because the first violation gives a run its signature.
+func Simpler(v checker.Verdict, faults []history.Span) (all []checker.Verdict) {
+	if v.Status != checker.Invalid || len(v.Parts) == 0 {
+		return nil
+	}
+	core, ofFirst := checker.CoreOf(v.Evidence), checker.CoreOf(v.Parts[0].Evidence)
+	if core == nil || ofFirst == nil || core.Culprit.ID != ofFirst.Culprit.ID {
+		return nil
+	}
+
+	ledBy := func(lead checker.Verdict, rest ...[]checker.Verdict) checker.Verdict {
+		led := v
+		led.Reason, led.Evidence = lead.Reason, lead.Evidence
+		led.Parts = append([]checker.Verdict{lead}, slices.Concat(rest...)...)
+		return led
+	}
+
+	first := v.Parts[0]
+	if len(first.Parts) > 0 {
+		for _, simpler := range Simpler(first, faults) {
+			all = append(all, ledBy(simpler, v.Parts[1:]))
+		}
+		return all
+	}
+
+	// A dirty read names an update that was never acknowledged. It stays first, because the summary begins with it.
+	if slices.ContainsFunc(core.Named, func(op history.Op) bool { return op.Outcome == history.Unknown }) {
+		return nil
+	}
+
+	var candidates []int
+	lengths, relation := map[int]int{0: proofLength(first)}, rankOf(first, faults).relation
+	for i, part := range v.Parts {
+		isAlike := part.Status == checker.Invalid && part.Kind == first.Kind && part.Kind != ""
+		if !isAlike || rankOf(part, faults).relation != relation {
+			continue
+		}
+		if lengths[i] = proofLength(part); 0 < lengths[i] && lengths[i] < lengths[0] {
+			candidates = append(candidates, i)
+		}
+	}
+	slices.SortStableFunc(candidates, func(i, j int) int { return cmp.Compare(lengths[i], lengths[j]) })
+
+	for _, i := range candidates[:min(len(candidates), simplerMax)] {
+		all = append(all, ledBy(v.Parts[i], v.Parts[:i], v.Parts[i+1:]))
+	}
+	return all
+}
+
+// simplerMax bounds the results of [Simpler].
+const simplerMax = 8
+
+// proofLength returns the number of operations that prove the violation in v. It returns 0 if there is no proof, and for
+// a loss, whose picture is always short.
+func proofLength(v checker.Verdict) int {
+	core := checker.CoreOf(v.Evidence)
+	if core == nil || core.Loss != nil {
+		return 0
+	}
+	return len(Shown(core).Ops)
+}
+
 // needsNoFault reports whether the violation in v was complete before the run's first fault began, so that no
 // fault can have caused it. A violation between two faults does not qualify, because it may be a late effect
 // of the earlier fault.

@@ -90,6 +90,26 @@ func TestViolationsAreSortedByHowMuchTheyReveal(t *testing.T) {
 	}
 }
 
+func TestTheShortestProofIsOfferedFirst(t *testing.T) {
+	withProof := func(key string, length, read int) checker.Verdict {
+		v := staleRead(t, key, 10, read, "n3", faults)
+		for core := checker.CoreOf(v.Evidence); len(core.Ops) < length; {
+			core.Ops = append(core.Ops, history.Op{ID: len(core.Ops), In: history.Input{F: history.Write, Key: key}})
+		}
+		return v
+	}
+	keys := checker.MergeKeys("p", withProof("first", 4, 90), withProof("longer", 5, 80), withProof("shorter", 3, 70),
+		withProof("shortest", 2, 60), withProof("after a fault", 2, 500))
+
+	var got []string
+	for _, v := range violation.Simpler(checker.Merge("run", keys), faults) {
+		require.Len(t, v.Parts[0].Parts, 5)
+		require.Equal(t, v.Parts[0].Parts[0].Reason, v.Reason)
+		got = append(got, checker.CoreOf(v.Evidence).Key)
+	}
+	require.Equal(t, []string{"shortest", "shorter"}, got)
+}
+
 func TestRewordingFaultsChangesNoChoiceOfViolation(t *testing.T) {
 	for _, text := range []string{"", "something happened to n3"} {
 		reworded := slices.Clone(faults)
