@@ -58,7 +58,8 @@ type Core struct {
 	// valid until it failed. But Ops needs only the read, which returned a value that nobody stored.
 	Ops []history.Op `json:"core"`
 	// The operations that the explanation in Core.Sentences mentions. Some of them may be absent from
-	// Core.Ops. If Picture has another culprit, the explanation is about that picture instead.
+	// Core.Ops. If Picture has another culprit, the explanation is about that picture instead. For a value that nobody
+	// stored, it also has the key's latest write, which only dates the violation.
 	Named []history.Op `json:"named,omitempty"`
 	// Lines maps operation IDs to line numbers in the history file. It has the line of the invocation of each
 	// operation in Ops, Named and Picture. It is empty if the line numbers are unknown.
@@ -101,8 +102,11 @@ type Picture struct {
 	Ops     []history.Op `json:"operations"` // in the order of invocation; includes Culprit
 	Culprit history.Op   `json:"culprit"`    // the operation that shows the violation
 	// Origins holds writes that help the reader, although the proof does not need them: those of the values that
-	// Ops read.
+	// Ops read. One of them may be on another key, if a read returned that key's value.
 	Origins []history.Op `json:"origins,omitempty"`
+	// Sizes maps the ID of an operation in Ops to the number of elements that it returned, if Core.Parts has cut its
+	// result down.
+	Sizes map[int]int `json:"sizes,omitempty"`
 	// Notes holds sentences about the values that are read, but whose writes are not shown.
 	Notes []string `json:"notes,omitempty"`
 	// Separate is set if Ops breaks a model of sessions, such as causal consistency. The rest of the [Core] may then
@@ -120,6 +124,8 @@ type Loss struct {
 	// Onset says where the key's history first went wrong, if that differs: Write is the last of the lost writes.
 	// The signature of the failure is derived from it.
 	Onset *Loss `json:"onset,omitempty"`
+	// MayHaveSurvived is set if what followed the history suggests that the write has survived, although no read returned it.
+	MayHaveSurvived bool `json:"-"`
 }
 
 // Each calls f on every operation in c, except those in c.First. The function f may modify the operations.

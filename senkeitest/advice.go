@@ -2,7 +2,6 @@ package senkeitest
 
 import (
 	"errors"
-	"strings"
 
 	"senkei/checker"
 	"senkei/history"
@@ -22,9 +21,8 @@ var (
 	}
 )
 
-// initialAdvice names the counterpart of --initial. A model mentions that flag within its explanation, which is
-// plain text and has no remedy.
-var initialAdvice = strings.NewReplacer("unless --initial", "unless linearizable.Beginning")
+// initialAdvice names the counterpart of the flag --initial.
+const initialAdvice = "Objects begin empty, unless linearizable.Beginning gives them a value."
 
 // describeError returns the failure message for an error that prevented a check.
 func describeError(err error) string {

@@ -27,6 +27,9 @@ func describeFailure(t testing.TB, p checker.Property, r *pipeline.Result, path 
 		advice = checkFileAdvice
 	}
 	writeVerdict(&b, r.Verdict, advice)
+	if r.MayLackInitial {
+		fmt.Fprintf(&b, "  %s\n", initialAdvice)
+	}
 	if r.Consistency != nil {
 		fmt.Fprintln(&b, r.Consistency.Summary())
 	}
@@ -55,7 +58,7 @@ func describeFailure(t testing.TB, p checker.Property, r *pipeline.Result, path 
 func writeVerdict(message *strings.Builder, v checker.Verdict, advice map[checker.Remedy]string) {
 	fmt.Fprintf(message, "%s: %s\n", strings.ToUpper(v.Status.String()), v.Summary)
 	for _, sentence := range v.Explain(advice) {
-		fmt.Fprintf(message, "  %s\n", initialAdvice.Replace(sentence))
+		fmt.Fprintf(message, "  %s\n", sentence)
 	}
 }
 

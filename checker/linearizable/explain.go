@@ -78,9 +78,9 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 		evidence.Sentences = append(evidence.Sentences, fmt.Sprintf(
 			"What had ended before these operations is left out. Together it was one %s.", op))
 	}
-	if len(evidence.Parts) > 0 {
+	if len(evidence.Parts) > 0 && culprit.In.F == history.Txn {
 		evidence.Sentences = append(evidence.Sentences, fmt.Sprintf(
-			"Only operations on %s are shown, and their results may omit everything else.", textfmt.Enumerate(evidence.Parts)))
+			"Only the transactions' steps on %s are shown.", textfmt.Enumerate(evidence.Parts)))
 	}
 	inForce, nodes := h.During(from, culprit.Complete), violation.Nodes(evidence)
 	evidence.Faults = violation.Touching(inForce, nodes)

@@ -37,7 +37,7 @@ func forRandomViolations(t *testing.T, n uint64, test func(ops []history.Op, cor
 
 		v := register.CheckKey(t.Context(), "", history.History{Ops: ops}, checker.Limits{})
 		if core := checker.CoreOf(v.Evidence); core != nil {
-			core.Picture = violation.Illustrate(core, func(string) ([]history.Op, error) { return ops, nil })
+			core.Picture = violation.Illustrate(core, nil, func(string) ([]history.Op, error) { return ops, nil })
 			test(ops, core, v.Reason+dump(ops))
 		}
 	}

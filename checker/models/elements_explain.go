@@ -215,7 +215,8 @@ func explainDuplicate(ops, essential []history.Op, put string) *narrative {
 		case returned <= added:
 		case last.In.F.Looks() && len(essential) > 1:
 		case added == 0:
-			return cmp.Or(tellDenied(claim, ops, last, v), tell(fmt.Sprintf("%s, which nobody had %s", claim, put)))
+			unwritten := tell(fmt.Sprintf("%s, which nobody had %s%s", claim, put, underKey("to", last)))
+			return cmp.Or(tellDenied(claim, ops, last, v), unwritten)
 		case len(essential) == 1:
 			return tell(fmt.Sprintf("%s %s, but it had been %s %s by then",
 				claim, timesInWords(returned), put, timesInWords(added)))

@@ -109,6 +109,15 @@ func objectName(kind string, op history.Op) string {
 	return kind + " " + history.ShowKey(op.In.Key)
 }
 
+// underKey returns a phrase such as " in k1" for the key of op, or "" if it has none. A model sees only one key, so it
+// must not claim that a value was stored nowhere.
+func underKey(preposition string, op history.Op) string {
+	if op.In.Key == "" {
+		return ""
+	}
+	return " " + preposition + " " + history.ShowKey(op.In.Key)
+}
+
 // precedes reports whether the first operation had ended when the second began.
 func precedes(a, b history.Op) bool { return a.Complete < b.Invoke }
 

@@ -50,13 +50,13 @@ func TestEachModelExplainsViolations(t *testing.T) {
 		{"a text that lost a piece", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;"`),
 			[]string{`Process 3's read of k1 on n3 returned "2;" without "1;", which process 1 had appended on n1 1.5 ms before the read began.`}},
 		{"a text of what nobody appended", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("3", "read", "k1", "null", `"1;7;"`),
-			[]string{`Process 3's read of k1 on n3 returned "1;7;", but nobody had stored or appended what "7;" begins with.`}},
+			[]string{`Process 3's read of k1 on n3 returned "1;7;", but nobody had stored or appended in k1 what "7;" begins with.`}},
 		{"a text that only begins like a failed append", specs.KV, strings.Replace(line("1", "append", "k1", `" 9"`, `" 9"`), `"ok"`, `"fail"`, 1) + line("3", "read", "k1", "null", `" 99"`),
-			[]string{`Process 3's read of k1 on n3 returned " 99", but nobody had stored or appended what " 99" begins with.`}},
+			[]string{`Process 3's read of k1 on n3 returned " 99", but nobody had stored or appended in k1 what " 99" begins with.`}},
 		{"a text whose pieces changed places", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;1;"`),
 			[]string{`Process 3's read of k1 on n3 returned "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
 		{"a list whose elements changed places", specs.List, line("1", "append", "k1", "1", "1") + line("2", "append", "k1", "2", "2") + line("3", "read", "k1", "null", "[2,1]"),
-			[]string{"Process 3's read of k1 on n3 returned 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2.", "Only operations on 1 and 2 are shown, and their results may omit everything else."}},
+			[]string{"Process 3's read of k1 on n3 returned 2 before 1, but process 1 had appended 1 on n1 500 µs before process 2 appended 2 on n2."}},
 		{"a bank that loses money", specs.Bank, line("1", "read", "k1", "null", `{"a":60,"b":40}`) + line("2", "read", "k1", "null", `{"a":60,"b":30}`),
 			[]string{`Process 2's read on n2 found {"a":60,"b":30}, which makes 90, but process 1's read on n1 found 100: 10 went missing.`}},
 		{"a name that is given twice", specs.IDs, line("1", "generate", "k1", "null", "7") + line("2", "generate", "k1", "null", "8") + line("3", "generate", "k1", "null", "7"),
@@ -64,7 +64,7 @@ func TestEachModelExplainsViolations(t *testing.T) {
 		{"a queue that delivers twice", specs.FIFOQueue, line("1", "enqueue", "k1", "7", "7") + line("2", "dequeue", "k1", "null", "7") + line("3", "dequeue", "k1", "null", "7"),
 			[]string{"7 was returned twice, to processes 2 and 3, but it had been enqueued only once by then."}},
 		{"a set that lost an element", specs.Set, line("1", "add", "k1", "7", "7") + line("2", "add", "k1", "8", "8") + line("3", "read", "k1", "null", "[8]"),
-			[]string{"Process 3's read on n3 lacks 7, which process 1 had added on n1 1.5 ms before the read began.", "Only operations on 7 and 8 are shown, and their results may omit everything else."}},
+			[]string{"Process 3's read on n3 lacks 7, which process 1 had added on n1 1.5 ms before the read began."}},
 	} {
 		t.Run(c.name, func(t *testing.T) { require.Equal(t, c.want, explainLines(t, c.spec, c.lines)) })
 	}
@@ -176,9 +176,6 @@ func TestSentencesAreTrueOfTheWholeHistory(t *testing.T) {
 			answered("1", "write", "1", "1", `"revision":4`) + timedOut("2", "write", "k1", "2") +
 				answered("3", "read", "null", "2", `"revision":3`),
 			"returned 2, of revision 3, although process 1's write of 1 on n1 was acknowledged at revision 4"},
-		{"a result that is cut down", specs.Set,
-			line("1", "add", "k1", "7", "7") + line("2", "read", "k1", "null", "[7]") + line("3", "read", "k1", "null", "[]"),
-			"their results may omit everything else"},
 		{"two appends at one offset", specs.Log,
 			answered("1", "append", "1", "1", `"result":0`) + answered("2", "append", "2", "2", `"result":0`),
 			"Offset 0 was given twice: to process 1's append of 1 on n1 and to process 2's append of 2 on n2."},

@@ -96,7 +96,8 @@ func explainForeignText(ops []history.Op, read history.Op, found history.Value, 
 			return told
 		}
 	}
-	return tell(fmt.Sprintf("%s, but nobody had stored or appended what %s begins with", seen, history.Text(rest)))
+	return tell(fmt.Sprintf("%s, but nobody had stored or appended%s what %s begins with",
+		seen, underKey("in", read), history.Text(rest)))
 }
 
 // pieceOffsets splits a text into pieces, each of which is a string that some operation wrote or appended. It

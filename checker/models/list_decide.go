@@ -112,7 +112,7 @@ func (l *listReads) checkElement(v history.Value, read int) *model.Decision {
 	switch {
 	case !appended:
 		return new(l.growOnly().violationForElements([]history.Value{v}, []int{read},
-			"a read returned %s, which nobody had appended", v))
+			"a read returned %s, which nobody had appended there", v))
 	case l.indexOf[by] != noIndex:
 		return new(l.growOnly().violationForElements([]history.Value{v}, []int{read}, "a read returned %s twice", v))
 	}

@@ -155,7 +155,7 @@ func (l *logOffsets) place(i int, offset int64, v history.Value) *model.Decision
 	by, appended := l.appends[v]
 	switch {
 	case !appended:
-		return blaming(violationf(l.completeProof([]int{i}), "a poll returned %s, which nobody had appended", v), i)
+		return blaming(violationf(l.completeProof([]int{i}), "a poll returned %s, which nobody had appended there", v), i)
 	case offset >= int64(len(l.entries)):
 		return blaming(violationf(nil, "%s is said to be at offset %d, but only %s can have been appended",
 			v, offset, textfmt.Count(len(l.entries), "entry")), i)

@@ -3,7 +3,6 @@ package models
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"senkei/checker/model"
 	"senkei/history"
@@ -123,18 +122,16 @@ func (e explanation) lacksOrigin(observer history.Op, v history.Value) bool {
 // begun too late.
 func (e explanation) tellNotStored(observer history.Op, v history.Value) *narrative {
 	seen := describeObservation(observer, v)
-	told := tellDenied(seen, e.ops, observer, v)
-	if told == nil {
-		why, named := e.whyNotStored(observer, v)
-		told = tell(seen + why).about(observer).about(named...)
+	if told := tellDenied(seen, e.ops, observer, v); told != nil {
+		return told
 	}
-	told.sentences[0] = strings.TrimSuffix(told.sentences[0], ".") + e.initialHint(observer, v) + "."
-	return told
+	why, named := e.whyNotStored(observer, v)
+	return tell(seen + why).about(observer).about(named...)
 }
 
 // whyNotStored returns a clause about a value that no earlier request was to introduce, and the operations that it names.
 func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause string, named []history.Op) {
-	const unstored = ", which no operation had stored"
+	unstored := ", which no operation had stored" + underKey("in", observer)
 	for _, op := range e.ops {
 		switch {
 		case op.In.ReadOnly() || op.In.Value != v:
@@ -143,37 +140,24 @@ func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause 
 		case op.ID == observer.ID:
 			return fmt.Sprintf(", a value that only this %s was to store", op.In.F.Noun()), nil
 		default:
-			return fmt.Sprintf(" before anyone had asked to store it: %s began %s the %s had ended",
-				op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"), observer.In.F.Noun()), []history.Op{op}
+			return fmt.Sprintf(" before anyone had asked to store it%s: %s began %s the %s had ended",
+				underKey("in", observer), op.Request(), textfmt.RelativeTime(op.Start-observer.End, "after"),
+				observer.In.F.Noun()), []history.Op{op}
 		}
 	}
 	if clause != "" {
 		return clause, named
 	}
 
-	// Seeing a recent write next to the value helps the user to spot a near miss, such as a wrong digit.
+	// The key's latest write dates the violation, so the run's signature depends on it. The picture shows it only if its
+	// value is a near miss.
 	for _, op := range slices.Backward(e.ops) {
 		requestsStore := op.In.Value != history.Absent && !op.In.ReadOnly() && !model.IsStep(op)
 		if requestsStore && op.Invoke < observer.Complete && op.ID != observer.ID {
-			return unstored + "; compare " + op.Request(), []history.Op{op}
+			return unstored, []history.Op{op}
 		}
 	}
 	return unstored, nil
-}
-
-// initialHint returns a remark that points the user to the --initial flag, because forgetting that flag is a
-// common cause of violations. It returns "" if an initial value was given, or if v, which observer saw, is better
-// explained by an attempt to store it: that is so once any write has been acknowledged.
-func (e explanation) initialHint(observer history.Op, v history.Value) string {
-	isAttempted := slices.ContainsFunc(e.ops, func(op history.Op) bool { return op.In.Value == v })
-	isOverwritten := slices.ContainsFunc(e.ops, func(op history.Op) bool {
-		_, stored := storedValue(op)
-		return stored && isAcked(op) && precedes(op, observer)
-	})
-	if e.initialValue() != history.Absent || (isAttempted && isOverwritten) {
-		return ""
-	}
-	return " (objects begin empty, unless --initial gives them a value)"
 }
 
 // initialValue returns the value that --initial gave the register, or Absent if there is none.

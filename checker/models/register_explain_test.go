@@ -61,10 +61,10 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 		want        []string
 	}{
 		{"a value that nobody wrote", readBy("5", "7"),
-			[]string{"Process 5's read returned 7, which no operation had stored (objects begin empty, unless --initial gives them a value)."}},
+			[]string{"Process 5's read returned 7, which no operation had stored."}},
 		{"the value of a failed write", `{"process":1,"type":"invoke","f":"write","value":7,"node":"n1"}
 			{"process":1,"type":"fail","f":"write","value":7}` + "\n" + readBy("5", "7"),
-			[]string{"Process 5's read returned 7, so process 1's write of 7 on n1 took effect although it was reported as failed (objects begin empty, unless --initial gives them a value)."}},
+			[]string{"Process 5's read returned 7, so process 1's write of 7 on n1 took effect although it was reported as failed."}},
 		{"the value of a refused cas", write1 + `{"process":3,"type":"invoke","f":"cas","value":[9,7]}
 			{"process":3,"type":"fail","f":"cas","value":[9,7],"observed":1}` + "\n" + readBy("5", "7"),
 			[]string{"Process 5's read returned 7, although process 3's compare-and-set from 9 to 7 was refused because it found 1, and nobody else had stored 7."}},
@@ -79,11 +79,11 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":3,"type":"invoke","f":"cas","value":[2,7]}` + "\n" + write1 + readBy("5", "7") + `{"process":3,"type":"fail","f":"cas","value":[2,7],"observed":1}`,
 			[]string{"Process 5's read returned 7, although each request to store 7, namely process 1's write of 7 and process 3's compare-and-set from 2 to 7, failed or was refused."}},
 		{"a value that only its own compare-and-set stored", swapBy("5", "[7,7]"),
-			[]string{"Process 5's compare-and-set replaced 7, a value that only this compare-and-set was to store (objects begin empty, unless --initial gives them a value)."}},
+			[]string{"Process 5's compare-and-set replaced 7, a value that only this compare-and-set was to store."}},
 		{"a value that is written only later", `{"time":1000000,"process":5,"type":"invoke","f":"read","value":null}
 			{"time":2000000,"process":5,"type":"ok","f":"read","value":2}
 			{"time":7000000,"process":2,"type":"invoke","f":"write","value":2}`,
-			[]string{"Process 5's read returned 2 before anyone had asked to store it: process 2's write of 2 began 5 ms after the read had ended (objects begin empty, unless --initial gives them a value)."}},
+			[]string{"Process 5's read returned 2 before anyone had asked to store it: process 2's write of 2 began 5 ms after the read had ended."}},
 		{"a lost write", write1 + readBy("5", "null"),
 			[]string{"Process 5's read returned nothing although a value had been stored: process 1's write of 1 on n1 was acknowledged before the read began.",
 				"A linearizable read had to return 1 or something newer."}},

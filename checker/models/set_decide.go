@@ -118,7 +118,7 @@ func (s *setReads) sortReads(ops []history.Op) *model.Decision {
 			switch {
 			case e == nil:
 				return new(s.growOnly(ops).violationForElements([]history.Value{v}, []int{r.op},
-					"a read returned %s, which nobody had added", v))
+					"a read returned %s, which nobody had added there", v))
 			case e.last == k:
 				return new(s.growOnly(ops).violationForElements([]history.Value{v}, []int{r.op},
 					"a read returned %s twice", v))

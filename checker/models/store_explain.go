@@ -71,10 +71,6 @@ func storerOf(h *txn.History, op txn.Op) int32 {
 
 func describeRefutation(ops []history.Op, h *txn.History, e *isolation.Examination, f isolation.Refutation) *narrative {
 	sentences := e.Sentences(f, func(i int32) string { return ops[positionOf(h, i)].Who() })
-	if f.Flaw != nil && f.Flaw.Anomaly == isolation.Garbage {
-		sentences = append(sentences, "A key begins empty, unless --initial says with what.")
-	}
-
 	told := &narrative{sentences: sentences}
 	for _, i := range f.Core {
 		told.about(ops[positionOf(h, i)])

@@ -190,6 +190,9 @@ func (r *revisions) recordVersion(v *version, i int, value history.Value, onlyOb
 		if !onlyObserved {
 			v.creator = i
 		}
+	case v.revision == 1 && model.IsStep(r.ops[v.seen]) && (value != v.value || !onlyObserved):
+		// Nobody saw the initial value at this revision. It is only the lowest that the value can have.
+		return new(r.newViolation([]int{i, v.seen}, "%s was seen at revision 1, which leaves none for the initial value", value))
 	case value != v.value:
 		return new(r.newViolation([]int{i, v.seen}, "revision %d was seen with two values, %s and %s",
 			v.revision, v.value, value))

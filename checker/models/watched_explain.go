@@ -99,7 +99,7 @@ func explainWatchDuplicate(ops []history.Op, watch history.Op) *narrative {
 		case len(revisions) <= written:
 		case written == 0:
 			seen := fmt.Sprintf("%s returned %s at revision %d", watchName(watch), v.Value, v.Revision)
-			unwritten := tell(fmt.Sprintf("%s, but nobody had written %s", seen, v.Value))
+			unwritten := tell(fmt.Sprintf("%s, but nobody had written %s%s", seen, v.Value, underKey("to", watch)))
 			return cmp.Or(tellDenied(seen, ops, watch, v.Value), unwritten)
 		default:
 			return tell(fmt.Sprintf("%s returned %s at revisions %s, but it had been written %s by then",

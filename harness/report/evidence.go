@@ -82,6 +82,7 @@ type explanation struct {
 	Order   []step
 	From    int // the number of the first step that is listed
 	State   string
+	Parts   string // the elements or keys to which State and the reasons are confined, or ""
 	Refused []step
 
 	// View draws the operations that Lead is about, and Proof draws all of them. They are the same if the proof is short.
@@ -111,7 +112,7 @@ const (
 func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *explanation {
 	f := &explanation{
 		Key: clip(e.Key, nameRunes), State: clip(e.State, valueRunes), Transactions: len(e.Cast) > 0,
-		PorcupinePicture: clip(r.PorcupinePicture, nameRunes),
+		Parts: clip(textfmt.Enumerate(e.Parts), valueRunes), PorcupinePicture: clip(r.PorcupinePicture, nameRunes),
 	}
 	if s := clipAll(e.Sentences, sentenceRunes, maxSentences); len(s) > 0 {
 		f.Lead, f.Story = s[0], s[1:]
@@ -125,12 +126,14 @@ func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *exp
 		listed = maxPrefixOrder
 	}
 	f.From = max(len(e.Order)-listed, 0) + 1
+	labels := viewBuilder{core: e, report: r}
 	for _, id := range e.Order[f.From-1:] {
-		f.Order = append(f.Order, step{Op: label(core[id]), Who: describeClient(core[id])})
+		f.Order = append(f.Order, step{Op: labels.selectionLabel(core[id]), Who: describeClient(core[id])})
 	}
 	for _, refused := range e.Refused[:min(len(e.Refused), maxRefused)] {
 		f.Refused = append(f.Refused, step{
-			Op: label(refused.Op), Who: describeClient(refused.Op), Reason: clipProse(refused.Reason, sentenceRunes),
+			Op: labels.selectionLabel(refused.Op), Who: describeClient(refused.Op),
+			Reason: clipProse(refused.Reason, sentenceRunes),
 		})
 	}
 

@@ -344,19 +344,9 @@ func (v *viewBuilder) selectionLabel(op history.Op) string {
 	if !isSelection || op.In.F == history.Txn || !op.Out.Value.IsList() {
 		return label(op)
 	}
-	var with []string
-	for element := range op.Out.Value.Elements() {
-		with = append(with, string(element))
-	}
-	without := slices.DeleteFunc(slices.Clone(v.core.Parts), func(part string) bool { return slices.Contains(with, part) })
-	text := textfmt.Count(len(slices.Collect(whole.Out.Value.Elements())), "element")
-	if len(with) > 0 {
-		text += ", with " + clip(strings.Join(with, ", "), valueRunes)
-	}
-	if len(without) > 0 {
-		text += ", without " + clip(strings.Join(without, ", "), valueRunes)
-	}
-	return label(history.Op{In: op.In}) + " → " + text
+	size := len(slices.Collect(whole.Out.Value.Elements()))
+	summary := violation.SummarizeResult(size, op.Out.Value, v.core.Parts)
+	return label(history.Op{In: op.In}) + " → " + clip(summary, 3*valueRunes)
 }
 
 // recorded returns an operation of the core as the full history has it.

@@ -150,8 +150,8 @@ func (p property) verdict(key string, f finding, faults []history.Span) checker.
 		if p.Maelstrom && f.stricter != "" {
 			core.Sentences = append(core.Sentences, "Maelstrom does not check this: "+f.stricter+".")
 		}
-		if f.element != history.Absent && restrictTo(core, f.element) {
-			core.Sentences = append(core.Sentences, "Elements other than "+show(f.element)+" are not shown.")
+		if f.element != history.Absent {
+			restrictTo(core, f.element)
 		}
 		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid, summaries[f.kind], core.Sentences[0], core
 	case f.doubt != "":
@@ -179,15 +179,20 @@ func newCore(key string, f finding, faults []history.Span) *checker.Core {
 	return core
 }
 
-// restrictTo removes all elements but the given one from the results of the reads in core.Ops. It reports
-// whether it removed anything.
-func restrictTo(core *checker.Core, element history.Value) (changed bool) {
+// restrictTo removes all elements but the given one from the results of the reads in core.Ops.
+func restrictTo(core *checker.Core, element history.Value) {
 	core.Parts = []string{string(element)}
 	for i, op := range core.Ops {
 		core.Ops[i], _ = op.Within(core.Parts)
-		changed = changed || core.Ops[i].Out != op.Out
 	}
-	return changed
+}
+
+// toKey returns a phrase such as " to k1", or "" if the object has no key.
+func toKey(key string) string {
+	if key == "" {
+		return ""
+	}
+	return " to " + history.ShowKey(key)
 }
 
 // show formats a value for use in a message, and shortens it if it is long.

@@ -57,14 +57,13 @@ func TestSetVerdicts(t *testing.T) {
 				"fault, lacks it. Maelstrom does not check this: it looks for missing elements only in the last read " +
 				"of the run, which has them all."},
 		{"read, then lost", added().add(0, "2", unsure).read(0, "[1,2]").wait().read(0, "[1]"), invalid,
-			"Process 4's read on n0 returned 2, but process 4's final read on n0, 10 s after the last add, lacks it. " +
-				"Elements other than 2 are not shown."},
+			"Process 4's read on n0 returned 2, but process 4's final read on n0, 10 s after the last add, lacks it."},
 		{"invented", added().read(0, "[1,9]"), invalid,
 			"Process 0's read on n0 returned 9, which nobody added. " +
-				"Maelstrom does not check this: it looks only for missing elements. Elements other than 9 are not shown."},
+				"Maelstrom does not check this: it looks only for missing elements."},
 		{"failed", added().add(1, "2", failed).read(0, "[1,2]").read(1, "[1]"), invalid,
 			"Process 0's read on n0 returned 2, although process 1's add of it on n1 failed. " +
-				"Maelstrom does not check this: it looks only for missing elements. Elements other than 2 are not shown."},
+				"Maelstrom does not check this: it looks only for missing elements."},
 		{"early", newScript().read(0, "[1]").add(0, "1", acked), invalid,
 			"Process 0's read on n0 returned 1 before process 0 began to add it. " +
 				"Maelstrom does not check this: it looks only for missing elements."},
@@ -167,7 +166,7 @@ func TestLogVerdicts(t *testing.T) {
 		{"failed", sent().send(0, `"d"`, "", failed).poll(0, "31", `[[40,"d"]]`), invalid,
 			`Process 0's poll of key 7 on n0 returned "d" at offset 40, although process 0's append of it on n0 failed.`},
 		{"invented", sent().poll(0, "31", `[[40,"d"]]`), invalid,
-			`Process 0's poll of key 7 on n0 returned "d" at offset 40, which nobody appended.`},
+			`Process 0's poll of key 7 on n0 returned "d" at offset 40, which nobody appended to 7.`},
 		{"appends go back", sent().send(0, `"d"`, "5", acked).poll(0, "0", "[]"), invalid,
 			`Process 0's append of "c" on n0 got offset 30 of key 7, but its later append of "d" got offset 5.`},
 		{"a poll goes back", sent().poll(0, "0", `[[20,"b"],[10,"a"]]`), invalid,

@@ -207,7 +207,7 @@ func (l *logHistory) checkOrigins() finding {
 			f.sentence += fmt.Sprintf(", although %s's append of it%s failed", failed.Who(), failed.On())
 			f.others = []*history.Op{failed}
 		default:
-			f.sentence += ", which nobody appended"
+			f.sentence += ", which nobody appended" + toKey(l.key)
 		}
 		return f
 	}

@@ -117,7 +117,7 @@ func (p origins) checkRead(o object, op *history.Op, read history.Micro, writes 
 		objection := ""
 		switch n := earlier[v]; {
 		case len(writers) == 0:
-			objection = ", which nobody had written"
+			objection = ", which nobody had written" + toKey(read.Key)
 			if denied := findDenied(o, keyValue{read.Key, v}, op); denied != nil {
 				objection, writers = ", although "+denied.Request()+" was refused", []*history.Op{denied}
 				if denied.Outcome == history.Failed {

@@ -108,7 +108,7 @@ func explainSetItem(o object, t *elementTable, read *history.Op, item int) findi
 	}
 	index, ok := t.byValue[v]
 	if !ok {
-		f.sentence += ", which nobody added"
+		f.sentence += ", which nobody added" + toKey(o.key)
 		return f
 	}
 	switch add := t.elements[index].add; {

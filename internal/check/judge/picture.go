@@ -8,7 +8,7 @@ import (
 )
 
 // Illustrate chooses the operations that reports show of the violation in v, and stores them in its evidence. If the
-// time runs out, reports show what the evidence holds by itself. It also quotes the errors of those that failed.
+// time runs out, reports show what the evidence holds by itself. It also adds the sentences of [violation.Annotate].
 func (h *History) Illustrate(ctx context.Context, v checker.Verdict) {
 	core := checker.CoreOf(v.Evidence)
 	if core == nil {
@@ -19,8 +19,9 @@ func (h *History) Illustrate(ctx context.Context, v checker.Verdict) {
 
 	proof := *core // an abandoned call must not share core
 	lookup := h.Lookup()
-	if picture, done := Await(ctx, func() *checker.Picture { return violation.Illustrate(&proof, lookup) }); done {
+	picture, done := Await(ctx, func() *checker.Picture { return violation.Illustrate(&proof, h.Keys(), lookup) })
+	if done {
 		core.Picture = picture
 	}
-	core.Sentences = violation.QuoteFailures(core)
+	core.Sentences = violation.Annotate(core)
 }

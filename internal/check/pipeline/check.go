@@ -77,6 +77,9 @@ type Result struct {
 	// of the file that could have changed it. It is a phrase for the user that begins with "Senkei ignored", or
 	// "" if there is nothing to warn about.
 	Reservation string
+	// MayLackInitial is set if the violation may only show that an object did not begin empty. The verdict advises
+	// --initial unless the request had a Property, which brings its own initial values.
+	MayLackInitial bool
 	// Unwritten is the error, if any, that prevented writing the report or the certificate. Such an error
 	// does not affect the verdict.
 	Unwritten error
@@ -303,6 +306,7 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 	ctx, release := judge.GuardMemory(ctx, p.Limits)
 	defer release()
 	r.Ops.Illustrate(ctx, v)
+	p.addSentences(ctx, r, property, v)
 	r.addLines(ctx, v)
 	r.Notes = slices.Concat(r.Notes, noteKnossos(r, v))
 	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {

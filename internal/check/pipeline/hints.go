@@ -8,6 +8,7 @@ import (
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/check/converge"
+	"senkei/internal/check/judge"
 	"senkei/internal/check/violation"
 )
 
@@ -141,6 +142,34 @@ func unquoteNumbers(h history.History) (history.History, bool) {
 		op.In.Value, op.In.Expect, op.Out.Value = number(op.In.Value), number(op.In.Expect), number(op.Out.Value)
 	}
 	return h, changed
+}
+
+// addSentences adds to the explanation of a violation of linearizability what only the whole history of its key shows: how
+// many elements are lost, and whether an initial value may be missing.
+func (p plan) addSentences(ctx context.Context, r *Result, property checker.Property, v checker.Verdict) {
+	core := checker.CoreOf(v.Evidence)
+	keyed, isKeyed := property.(checker.Keyed)
+	if core == nil || !isKeyed || v.Kind != checker.NotLinearizable {
+		return
+	}
+	proof, lookup := *core, r.Ops.Lookup() // an abandoned call must not share core
+	initial := checker.InitialOf(property).Of(core.Key)
+
+	count, _ := judge.Await(ctx, func() string {
+		ops, _ := lookup(proof.Key) // the check has reported any error
+		return violation.FindShortfall(keyed.Model(), initial, ops).CountLost(&proof)
+	})
+	if count != "" {
+		core.Sentences = slices.Insert(slices.Clone(core.Sentences), 1, count)
+	}
+
+	if initial != history.Absent {
+		return
+	}
+	r.MayLackInitial, _ = judge.Await(ctx, func() bool { return violation.MayLackInitialValue(&proof, lookup) })
+	if r.MayLackInitial && p.Property == nil {
+		core.Sentences = append(slices.Clip(core.Sentences), "Objects begin empty, unless --initial gives them a value.")
+	}
 }
 
 // noteKnossos returns a note if the violation v in a Jepsen history rests on a read that Jepsen's own checker ignores.

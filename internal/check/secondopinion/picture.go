@@ -11,6 +11,7 @@ import (
 	"senkei/checker/model"
 	"senkei/checker/specs"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/check/changes"
 	"senkei/internal/check/violation"
 )
@@ -40,6 +41,9 @@ func PainterOf(p checker.Property, core *checker.Core, related []history.Op) Pai
 		h.Ops = model.Relevant(withoutWatches(h.Ops))
 
 		v := porcupine.Violation{Headline: core.Sentences[0], Culprit: violation.Shown(core).Culprit.ID}
+		if len(core.Parts) > 0 && core.Culprit.In.F != history.Txn {
+			v.Headline += " The results below leave out all elements but " + textfmt.Enumerate(core.Parts) + "."
+		}
 		for _, op := range withoutWatches(related) {
 			isSame := func(drawn history.Op) bool { return drawn.ID == op.ID }
 			isDrawn := slices.ContainsFunc(h.Ops, isSame) || slices.ContainsFunc(v.Context, isSame)

@@ -56,6 +56,110 @@ func addOrigins(p *checker.Picture, recorded []history.Op) {
 	}
 }
 
+// findMisplacedWrite looks for the source of a value that was never written to its key, if the explanation is about
+// nothing but the operation that found it. It returns a write of that value to another key, and that key's operations. It
+// returns nil if several keys got the value, because the workload then repeats its values.
+func findMisplacedWrite(
+	shown *checker.Core, recorded []history.Op, allKeys []string, lookup func(key string) ([]history.Op, error),
+) (write *history.Op, ofItsKey []history.Op) {
+	value := findUnwrittenValue(shown, recorded)
+	if value == history.Absent {
+		return nil, nil
+	}
+
+	for _, key := range allKeys {
+		ops, err := lookup(key)
+		if err != nil {
+			return nil, nil
+		}
+		i := slices.IndexFunc(ops, func(op history.Op) bool {
+			return op.In.Value == value && op.In.Key != "" && mayHaveStored(op, shown.Culprit)
+		})
+		switch {
+		case i < 0:
+		case write != nil:
+			return nil, nil
+		default:
+			write, ofItsKey = &ops[i], ops
+		}
+	}
+	return write, ofItsKey
+}
+
+// findUnwrittenValue returns the value or the element that the culprit found although nobody wrote it to its key. It
+// returns Absent if there is not just one, or if the explanation names other operations.
+func findUnwrittenValue(shown *checker.Core, recorded []history.Op) history.Value {
+	reader, _ := shown.Culprit.Within(shown.Parts)
+	namesOthers := slices.ContainsFunc(shown.Named, func(op history.Op) bool { return op.ID != reader.ID })
+	if namesOthers || shown.Key == "" || reader.In.F == history.Txn {
+		return history.Absent
+	}
+
+	writers := findWriters([]history.Op{reader}, recorded)
+	accumulates := slices.ContainsFunc(recorded, isPartialChange)
+
+	var unwritten []history.Value
+	for _, whole := range readItems(reader) {
+		items := []item{whole}
+		switch {
+		case len(writers[whole]) > 0, accumulates && !whole.value.IsList(): // a sum is no value that was written
+			continue
+		case whole.value.IsList():
+			items = whole.elements()
+		}
+		for _, it := range items {
+			if len(writers[it]) == 0 {
+				unwritten = append(unwritten, it.value)
+			}
+		}
+	}
+	if len(unwritten) != 1 {
+		return history.Absent
+	}
+	return unwritten[0]
+}
+
+// mayHaveStored reports whether op may have stored its value before reader ended.
+func mayHaveStored(op, reader history.Op) bool {
+	return op.Invoke < reader.Complete && op.Outcome != history.Failed && !op.In.ReadOnly() && !op.Looked()
+}
+
+// MayLackInitialValue reports whether the violation in c may only show that a key did not begin empty. That is so if an
+// operation found a value that nobody had stored, before any write to the key was acknowledged. lookup returns the
+// operations on a key.
+func MayLackInitialValue(c *checker.Core, lookup func(key string) ([]history.Op, error)) bool {
+	shown := Shown(c)
+	for _, reader := range Distinct(append(slices.Clone(shown.Named), shown.Culprit)...) {
+		if f := reader.In.F; f != history.Read && f != history.CAS && f != history.Txn {
+			continue
+		}
+		recorded, err := lookup(reader.In.Key)
+		if err != nil || slices.ContainsFunc(recorded, isPartialChange) {
+			continue
+		}
+
+		for _, found := range readItems(reader) {
+			isAppendedTo := reader.In.F == history.Txn && found.value.IsList()
+			hides := func(op history.Op) bool { return hidesInitial(op, reader, found) }
+			if !isAppendedTo && !slices.ContainsFunc(recorded, hides) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hidesInitial reports whether op may have stored the item that reader found, or had overwritten its key by then.
+func hidesInitial(op, reader history.Op, found item) bool {
+	hasPreceded := op.Changed() && op.Complete < reader.Invoke
+	if hasPreceded && op.In.F != history.Txn {
+		return true
+	}
+	return op.ID != reader.ID && slices.ContainsFunc(writtenItems(&op), func(it item) bool {
+		return it.key == found.key && hasPreceded || it == found && mayHaveStored(op, reader)
+	})
+}
+
 // describeValues returns notes on the values that p reads, but does not write. shown is the result of [Shown].
 func describeValues(p *checker.Picture, shown *checker.Core, recorded []history.Op) (notes []string) {
 	readers := slices.Concat(p.Ops, p.Origins)
@@ -86,7 +190,7 @@ func describeValues(p *checker.Picture, shown *checker.Core, recorded []history.
 				switch {
 				case known[it]:
 				case len(writers[it]) == 0:
-					unwritten = append(unwritten, it.name(shown.Key))
+					unwritten = append(unwritten, it.name("")) // another key may have got it
 				default:
 					undrawn = append(undrawn, it.name(shown.Key))
 				}
@@ -154,7 +258,7 @@ func findWriters(readers, recorded []history.Op) map[item][]*history.Op {
 // effect in time, and of those the latest.
 func chooseOrigin(writers []*history.Op, reader history.Op) *history.Op {
 	for _, op := range slices.Backward(writers) {
-		if op.Invoke < reader.Complete && op.Outcome != history.Failed && !op.Looked() {
+		if mayHaveStored(*op, reader) {
 			return op
 		}
 	}

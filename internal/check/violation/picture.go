@@ -2,7 +2,9 @@ package violation
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/history"
@@ -100,9 +102,40 @@ func choose(c *checker.Core) *checker.Picture {
 	return &checker.Picture{Culprit: c.Culprit, Ops: Distinct(slices.Concat(c.Ops, c.Named, []history.Op{c.Culprit})...)}
 }
 
+// onlyDates reports whether op is an unrelated write, which c has only to date the read of a value that nobody stored.
+// recorded holds all operations on the key.
+func onlyDates(op history.Op, c *checker.Core, recorded []history.Op) bool {
+	isWrite := op.In.F == history.Write || op.In.F == history.CAS
+	if !isWrite || len(c.Ops) != 1 || len(c.Named) != 2 || op.ID == c.Ops[0].ID {
+		return false
+	}
+	found := readItems(c.Ops[0])
+	if len(found) != 1 || len(findWriters(c.Ops, recorded)[found[0]]) > 0 {
+		return false
+	}
+
+	// A compare-and-set may have found the value of a refused one.
+	if slices.Contains(readItems(op), item{op.In.Key, c.Ops[0].In.Value}) {
+		return false
+	}
+
+	return !resembles(found[0].value, op.In.Value)
+}
+
+// resembles reports whether a value that was found may be a garbled form of one that was written: it has lost its last
+// digits or its type, or it is a text that goes on.
+func resembles(found, written history.Value) bool {
+	const significantBytes = 8
+
+	a, b := strings.Trim(string(found), `"`), strings.Trim(string(written), `"`)
+	_, isText := written.Text()
+	beginsAlike := len(b) >= significantBytes && strings.HasPrefix(a, b[:significantBytes])
+	return a == b || beginsAlike || isText && strings.HasPrefix(a, b)
+}
+
 // Illustrate returns a picture of c that can be understood alone. It accounts for every value that is read.
-// lookup returns the operations on a key. If it cannot, the result is c.Picture.
-func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) *checker.Picture {
+// allKeys lists the keys of the history, and lookup returns the operations on one. If it cannot, the result is c.Picture.
+func Illustrate(c *checker.Core, allKeys []string, lookup func(key string) ([]history.Op, error)) *checker.Picture {
 	if len(c.Ops) == 0 || len(c.Sentences) == 0 {
 		return c.Picture
 	}
@@ -127,28 +160,47 @@ func Illustrate(c *checker.Core, lookup func(key string) ([]history.Op, error)) 
 		}
 	}
 
+	isUnrelated := func(op history.Op) bool { return op.ID != p.Culprit.ID && onlyDates(op, c, recorded) }
+	p.Ops, shown.Named = slices.DeleteFunc(p.Ops, isUnrelated), slices.DeleteFunc(shown.Named, isUnrelated)
+
 	restoreOutcomes(p, recorded, shown.Parts)
 	if len(c.Cast) == 0 { // the picture of transactions has a row only for each of the cast
 		addOrigins(p, recorded)
 	}
+	if write, ofItsKey := findMisplacedWrite(shown, recorded, allKeys, lookup); write != nil {
+		p.Origins = append(p.Origins, *write)
+		recorded = append(recorded, ofItsKey...)
+	}
+	p.Sizes = measureResults(p.Ops, recorded, shown.Parts)
 	p.Notes = describeValues(p, shown, recorded)
 	return p
 }
 
-// QuoteFailures returns the sentences of c, with the error of each failed request that it names after the first. A request
-// that took effect although it failed may just have an answer that the store's description misreads.
-func QuoteFailures(c *checker.Core) []string {
+// Annotate returns the sentences of c, with those that its picture adds after the first. They name the write to another
+// key whose value was read. They also quote the error of each failed request, because a request that took effect although
+// it failed may just have an answer that the store's description misreads.
+func Annotate(c *checker.Core) []string {
 	const errorRunesMax = 160
 
 	sentences := slices.Clone(c.Sentences)
-	for _, op := range Shown(c).Named {
+	insert := func(sentence string) {
+		if !slices.Contains(sentences, sentence) {
+			sentences = slices.Insert(sentences, min(1, len(sentences)), sentence)
+		}
+	}
+
+	shown := Shown(c)
+	for _, op := range shown.Picture.Origins {
+		if shown.Key != "" && op.In.Key != shown.Key {
+			insert(fmt.Sprintf("Another key got that value, by %s's %s%s.", op.Who(), op.In, op.On()))
+		}
+	}
+	for _, op := range shown.Named {
 		if op.Outcome != history.Failed || op.In.ReadOnly() || op.Err == "" {
 			continue
 		}
 		answer := textfmt.Quote(textfmt.Truncate(op.Err, errorRunesMax))
-		if quote := textfmt.Capitalize(op.Subject()) + " had failed with " + answer + "."; !slices.Contains(sentences, quote) {
-			sentences = slices.Insert(sentences, min(1, len(sentences)), quote)
-		}
+		insert(textfmt.Capitalize(op.Subject()) + " had failed with " + answer + ".")
 	}
 	return sentences
 }

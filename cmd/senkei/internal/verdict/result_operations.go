@@ -300,8 +300,8 @@ func (v *Text) addOperations(core *checker.Core) {
 		if core.Culprit.End > 0 {
 			when = ", " + timestamp(op.Start)
 		}
-		v.Add(RankProof, "    line %d%s: %s",
-			core.Lines[op.ID], when, textfmt.Shorten(fmt.Sprintf("%s%s: %s", op.Who(), op.On(), op), terminal.SentenceRunes))
+		text := fmt.Sprintf("%s%s: %s", op.Who(), op.On(), violation.Quote(core, op))
+		v.Add(RankProof, "    line %d%s: %s", core.Lines[op.ID], when, textfmt.Shorten(text, terminal.SentenceRunes))
 	}
 	if more := len(all) - len(ops); more > 0 {
 		v.Add(RankProof, "    and %s, which --json lists", textfmt.Count(more, "more operation"))
