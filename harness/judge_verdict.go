@@ -76,6 +76,7 @@ func (j *runJudge) check(
 
 	store := t.promiseChecker(h, j.workload.Property)
 	store.Later = j.probeLookup()
+	store.RefusesUpdates = t.Recovery.Writes != nil && !t.Recovery.Writes.Succeeded
 	if mayLag := store.Lag != 0; mayLag {
 		return j.checkWeak(ctx, r, store, lim)
 	}

@@ -26,7 +26,7 @@ const (
 	lostForGood  = "acknowledged writes are lost for good"
 	// Missing is the Summary that [Check] reports when it cannot be sure that a loss is permanent. That happens
 	// if the final read lacks an acknowledged write, but some node was not queried and might still have the
-	// write.
+	// write. It is also the Summary if [Replicas] suggests that the write has survived, although no read returned it.
 	Missing = "acknowledged writes are missing at the end"
 	// conflicting is the Summary if no order includes all acknowledged writes, whatever the reads found.
 	conflicting = "acknowledged writes contradict each other"
@@ -68,6 +68,9 @@ type Replicas struct {
 	// that one of them finds is not lost. It is [checker.MissingAtEnd] if Lag is set. Otherwise the final
 	// read was merely stale.
 	Later []history.Op
+	// RefusesUpdates is set if the store acknowledged none of the updates that followed the history. It may then have
+	// a write without having applied it, so the explanation does not call that write lost.
+	RefusesUpdates bool
 }
 
 // Check is like the function [Check], but allows for r. If r.Unordered is set, p may be nil for registers and lists.
@@ -90,17 +93,20 @@ func (r Replicas) Check(
 			Reason: fmt.Sprintf("key %s: whether a change is lost for good could not be checked in the time given",
 				history.ShowKey(key)),
 		}
-	case core == nil, l.arrival != nil && r.Lag == 0: // in the second case, the final read was stale, which p reports
+	case core == nil, l.wasFound && r.Lag == 0: // in the second case, the final read was stale, which p reports
 		return checker.Verdict{Property: propertyName, Key: key, Status: checker.Valid}
 	default:
 		v := lossVerdict(key, core.Sentences[0], core)
 		switch {
 		case core.Loss == nil:
 			v.Summary = conflicting
-		case l.arrival != nil:
+		case l.wasFound:
 			v.Kind, v.Summary = checker.MissingAtEnd, arrivedLate
 		case len(l.unasked) > 0:
 			v.Kind, v.Summary = checker.MissingAtEnd, Missing
+		case l.arrival != nil, r.RefusesUpdates:
+			// The kind stays, because callers excuse the other one if replicas may lag.
+			v.Summary, core.Loss.MayHaveSurvived = Missing, true
 		}
 		return v
 	}

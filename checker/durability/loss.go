@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // This file finds out which acknowledged writes of a key were lost.
@@ -57,8 +58,9 @@ type lossFinder struct {
 	// excusesRecent makes the recent writes optional too. That lengthens each search, so it is set only when needed.
 	excusesRecent bool
 
-	unasked []history.NodeID // the nodes that may still have the write that the explanation names
-	arrival *history.Op      // a read of Replicas.Later that found the missing writes, or nil
+	unasked  []history.NodeID // the nodes that may still have the write that the explanation names
+	arrival  *history.Op      // the operation of Replicas.Later that shows the writes to have survived, or nil
+	wasFound bool             // that operation returned the writes themselves
 }
 
 // find looks for lost writes. It returns the evidence of a loss, or nil if it finds none.
@@ -168,6 +170,9 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 	g := l.findShownGap(last, lost)
 	l.unasked = l.unaskedNodes(last) // a node that lacks it also lacks the write that replaced it
 	l.arrival = l.findArrival(g.write, lost)
+	if l.wasFound = l.arrival != nil; !l.wasFound {
+		l.arrival = l.inferArrival(g.write, lost)
+	}
 	core.Sentences = slices.Concat(
 		l.describeLost(g), l.countLost(lost, isPartial), g.describeCauses(l.history, l.Nodes, l.finalRead))
 	core.Named = slices.Compact([]history.Op{g.write, g.seen, g.missed, l.finalRead})
@@ -341,33 +346,13 @@ func (l *lossFinder) unaskedNodes(write history.Op) []history.NodeID {
 	return unasked
 }
 
-// findArrival returns the first read of l.Later that shows all the lost writes, or nil. named is the one that the
-// explanation names. In a register, it hides the earlier ones.
-func (l *lossFinder) findArrival(named history.Op, lost []history.Op) *history.Op {
-	wanted := []history.Op{named}
-	if !replacesValue(named) {
-		wanted = append(wanted, lost...)
-	}
-
-	for _, op := range l.Later {
-		isMissing := func(write history.Op) bool { return !l.shows(op, write) }
-		switch {
-		case op.Outcome == history.OK && op.Looked() && !slices.ContainsFunc(wanted, isMissing):
-			return &op
-		case op.Outcome != history.Failed && !op.Looked() && op.In.Value == named.In.Value:
-			return nil // later reads may show this write instead
-		}
-	}
-	return nil
-}
-
 // describeLost returns sentences about the loss of g.write. The first names the operations of g, and no others.
 func (l *lossFinder) describeLost(g gap) []string {
 	became := "lost for good"
 	switch {
 	case l.arrival != nil:
 		became = "visible too late"
-	case len(l.unasked) > 0:
+	case len(l.unasked) > 0, l.RefusesUpdates:
 		became = "missing at the end"
 	}
 	healed := describeHealing(l.history.Faults)
@@ -389,10 +374,12 @@ func (l *lossFinder) describeLost(g gap) []string {
 	sentences := []string{textfmt.Sentence(headline)}
 	switch {
 	case l.arrival != nil:
-		sentences = append(sentences, fmt.Sprintf("After the final reads, a read%s%s did find it.",
-			l.arrival.On(), g.at(l.arrival.Start)))
+		sentences = append(sentences, l.describeArrival(g))
 	case len(l.unasked) > 0:
 		sentences = append(sentences, l.describeUnasked(g.write))
+	case l.RefusesUpdates:
+		sentences = append(sentences, "The store acknowledged no update after the final reads, "+
+			"so it may have the write without having applied it.")
 	}
 	if g.missed.ID != l.finalRead.ID {
 		sentences = append(sentences, textfmt.Sentence(fmt.Sprintf("%s, %s%s still does not show it: %s",
@@ -429,7 +416,15 @@ func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
 		return nil
 	}
 
-	count := fmt.Sprintf("%d acknowledged writes of %s are missing", len(lost), history.ShowKey(l.key))
+	// The search stops early, but the elements of most collections can be counted without it.
+	writes := len(lost)
+	if isPartial {
+		if s := violation.FindShortfall(l.property.Model(), history.Absent, l.history.Ops); s.Lost() >= writes {
+			writes, isPartial = s.Lost(), s.Unanswered > 0
+		}
+	}
+
+	count := fmt.Sprintf("%d acknowledged writes of %s are missing", writes, history.ShowKey(l.key))
 	if isPartial {
 		count = "at least " + count
 	}

@@ -1,6 +1,8 @@
 package durability_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -75,4 +77,50 @@ func TestLossAllowsForThePromise(t *testing.T) {
 		require.Equal(t, c.want, v.Kind, "%s: %s", c.name, v.Reason)
 		require.Equal(t, c.want == "", v.Status == checker.Valid, c.name)
 	}
+}
+
+func TestAWriteIsNotLostIfALaterStateIncludesIt(t *testing.T) {
+	const (
+		timedOut  = "+0 p0 write 1\n+1 p0 =\n+1 p0 write 2\n+1 p0 =\n+1 p0 write 3\n+2000 p1 read\n+1 p1 = 1\n"
+		twoAdds   = "+0 p0 add 1\n+1 p0 =\n+1 p0 add 2\n+1 p0 =\n+2000 p1 read\n+1 p1 = 1\n"
+		addOfFour = "+9000 p1 add 4\n+1 p1 =\n"
+	)
+	read := func(found string) string { return "+9000 p1 read\n+1 p1 = " + found + "\n" }
+	register, counter := linearizable.Of(models.Register{}), linearizable.Of(models.Counter{})
+
+	for name, c := range map[string]struct {
+		property       checker.Keyed
+		history, later string
+		want           string
+	}{
+		"the value of a later write that timed out": {register, timedOut, read("3"), "Visible too late: "},
+		"an even older state":                       {register, timedOut, read("null"), "Lost for good: "},
+		"a value of the probe":                      {register, timedOut, "+9000 p1 write 7\n+1 p1 =\n" + read("7"), "Lost for good: "},
+		"the whole sum":                             {counter, twoAdds, read("3"), "Visible too late: "},
+		"the whole sum, with a later add":           {counter, twoAdds, addOfFour + read("7"), "Visible too late: "},
+		"only the later add":                        {counter, twoAdds, addOfFour + read("5"), "Lost for good: "},
+	} {
+		replicas := durability.Replicas{Lag: time.Second, Later: parseHistory(t, c.later).Ops}
+		v := replicas.Check(t.Context(), c.property, "x", parseHistory(t, c.history), checker.Limits{})
+		require.Contains(t, v.Reason, c.want, name)
+	}
+}
+
+func TestAStoreThatTakesNoUpdateMayNotHaveAppliedTheWrite(t *testing.T) {
+	h := parseHistory(t, "+0 p0 write 1\n+1 p0 =\n+2000 p1 read\n+1 p1 = null\n")
+	v := durability.Replicas{RefusesUpdates: true}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
+	require.Equal(t, checker.Invalid, v.Status)
+	require.Equal(t, durability.Missing, v.Summary)
+	require.True(t, strings.HasPrefix(v.Reason, "Missing at the end: "), v.Reason)
+}
+
+func TestAllLostElementsAreCounted(t *testing.T) {
+	var script strings.Builder
+	for i := range 25 {
+		fmt.Fprintf(&script, "+1 p0 add %d\n+1 p0 =\n", i)
+	}
+	h := parseHistory(t, script.String()+"+2000 p1 read\n+1 p1 = [0,1]\n")
+
+	v := durability.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, nil, checker.Limits{})
+	require.Contains(t, v.Because()[1], "23 acknowledged writes of x are missing")
 }

@@ -53,6 +53,9 @@ func (c Checker) findLossesEverywhere(ctx context.Context, p checker.Property, l
 	}
 	byKey := splitTransactions(c.Ops)
 	operations := func(key string) ([]history.Op, error) { return byKey[key], nil }
+	if c.Later != nil {
+		c.laterSteps = splitTransactions(c.Later("")) // a transaction has no key of its own
+	}
 	v := c.findLosses(ctx, replicas, nil, slices.Sorted(maps.Keys(byKey)), operations, 0, lim)
 	v.Parts = slices.DeleteFunc(v.Parts, func(part checker.Verdict) bool { return part.Status == checker.Valid })
 	for _, part := range v.Parts {
@@ -116,10 +119,21 @@ func (c Checker) findLosses(
 			ops = slices.DeleteFunc(ops, func(op history.Op) bool { return op.In.F == history.Watch && !op.IsGone() })
 			h := history.History{Ops: ops, Faults: c.Faults, Leaders: c.Leaders}
 			replicas := replicas
+			replicas.RefusesUpdates = c.RefusesUpdates
 			if c.Later != nil {
 				replicas.Later = c.Later(key)
 			}
-			return c.tolerateLag(replicas.Check(ctx, model, key, h, lim))
+			v := c.tolerateLag(replicas.Check(ctx, model, key, h, lim))
+
+			// The verdict is settled. What follows only keeps it from calling a write lost that may have survived.
+			if later := c.laterSteps[key]; v.Kind == checker.LostForGood && len(later) > 0 && c.Lag > 0 {
+				replicas.Later = later
+				v = replicas.Check(ctx, model, key, h, lim)
+			}
+			if core := checker.CoreOf(v.Evidence); core != nil && core.Loss != nil && core.Loss.MayHaveSurvived {
+				v.Kind = checker.MissingAtEnd
+			}
+			return v
 		}
 	}
 	verdicts := judge.Run(judge.WithoutGauge(ctx), lim, tasks)

@@ -77,6 +77,10 @@ type Checker struct {
 	Crashes CrashFinder
 	// Later returns the operations on a key that followed the history; see [durability.Replicas]. It may be nil.
 	Later func(key string) []history.Op
+	// RefusesUpdates is set if the store acknowledged none of the updates that followed the history.
+	RefusesUpdates bool
+
+	laterSteps map[string][]history.Op // the steps of the transactions that Later returns, by key
 }
 
 // CheckProperty checks the history against the workload's property p, such as linearizability. Data that was
