@@ -12,7 +12,17 @@ import (
 // This file lists the clauses about lost writes, faults and the picture. reader_test.go explains their form.
 
 var lossClauses = []clause{
-	{"lost for good: {op} was acknowledged", func(c claim) bool { return c.last().Changed() && c.isLost(c.last()) }},
+	{"lost for good: {op} was acknowledged", func(c claim) bool {
+		return c.last().Changed() && c.isLost(c.last()) && !c.hasComeBack
+	}},
+	{"visible too late: {op} was acknowledged", func(c claim) bool { return c.last().Changed() && c.hasComeBack }},
+	{"after the final reads, a {noun} {text}", func(c claim) bool {
+		return slices.ContainsFunc(singleKeyed(c.probe.Ops), func(op history.Op) bool {
+			result, isAbout := strings.CutPrefix(" "+c.text, op.On()+" at "+stamp(op.Start))
+			isTrue := result == " did find it" || result == " agreed with it: it found "+op.Out.Value.String()
+			return op.In.Key == c.key && op.In.F.Noun() == c.noun && isAbout && isTrue
+		})
+	}},
 	{" showed it", func(c claim) bool { return sees(c.last(), c.subject().In.Value) }},
 	{"<in the end|with all faults healed><,|> {op}", func(c claim) bool {
 		return every(c.Faults, func(f history.Span) bool { return f.To < c.last().Invoke })
@@ -28,6 +38,21 @@ var lossClauses = []clause{
 			return op.Changed() && slices.ContainsFunc(c.lastReads(), func(read history.Op) bool { return !c.shows(read, op) })
 		})
 		return int64(len(missing)) >= c.n[0] && slices.Contains(missing, c.last()) && c.last().In.Value == c.v[0]
+	}},
+	{"the last read lacks {n} <acknowledged |><element|elements>: {text}", func(c claim) bool {
+		reads := filter(c.onKey(), func(op history.Op) bool { return op.In.F == history.Read && succeeded(op) })
+		last := reads[len(reads)-1]
+		missing := c.missingFrom(last, last)
+		return int64(len(missing)) == c.n[0] && isListOf(c.text, missing)
+	}},
+	{"in all, {n} <acknowledged |><element|elements> got lost: {text}", func(c claim) bool {
+		missing, unanswered := c.missingFromQueue()
+		return unanswered == 0 && int64(len(missing)) == c.n[0] && isListOf(c.text, missing)
+	}},
+	{"in all, at least {n} <acknowledged |><element|elements> got lost, among {text}", func(c claim) bool {
+		missing, unanswered := c.missingFromQueue()
+		list, _ := strings.CutSuffix(c.text, "; requests without an answer may have taken the rest")
+		return int64(len(missing))-unanswered == c.n[0] && isListOf(list, missing)
 	}},
 	{"a sum does not show its parts, so the missing changes may be others", claim.isSum},
 	{"no order of the operations includes all acknowledged writes of {k}", func(c claim) bool {
@@ -144,6 +169,40 @@ func (c claim) lastReads() (last []history.Op) {
 	return last
 }
 
+// missingFrom returns the elements that were acknowledged before last began, and that the readers found less often than
+// they should have.
+func (c claim) missingFrom(last history.Op, readers ...history.Op) (missing []history.Value) {
+	due := filter(c.onKey(), func(op history.Op) bool { return stores(op, op.In.Value) && inRealTime(op, last) })
+	for i, op := range due {
+		copies := count(due[:i+1], func(other history.Op) bool { return other.In.Value == op.In.Value })
+		isRepeatedAdd := c.workload.Object == history.OnSet && copies > 1
+		if !isRepeatedAdd && copies > timesSeen(op.In.Value, readers...) {
+			missing = append(missing, op.In.Value)
+		}
+	}
+	return missing
+}
+
+// missingFromQueue returns the elements that never left a queue, although it was seen to be empty after their enqueues. It
+// also counts the dequeues that got no answer.
+func (c claim) missingFromQueue() (missing []history.Value, unanswered int64) {
+	emptying := filter(c.onKey(), func(op history.Op) bool {
+		return succeeded(op) && (op.In.F == history.Drain || op.In.F == history.Dequeue && op.Out.Value == history.Absent)
+	})
+	unanswered = count(c.onKey(), func(op history.Op) bool {
+		return op.In.F == history.Dequeue && op.Outcome == history.Unknown
+	})
+	return c.missingFrom(emptying[len(emptying)-1], c.onKey()...), unanswered
+}
+
+// isListOf reports whether a text such as "1, 2 and 4 more" lists the values.
+func isListOf(text string, values []history.Value) bool {
+	text, more, _ := strings.Cut(strings.TrimSuffix(text, " more"), " and ")
+	listed := strings.Split(text, ", ")
+	isValue := func(item string) bool { return slices.Contains(values, history.Value(item)) }
+	return every(listed, isValue) && int64(len(listed))+integer(history.Value(more)) == int64(len(values))
+}
+
 // isLost reports whether no node shows a write in the end, and none shows a later one that has replaced it.
 func (c claim) isLost(write history.Op) bool {
 	if c.workload.Object == history.OnQueue {
@@ -160,7 +219,10 @@ func (c claim) isLost(write history.Op) bool {
 }
 
 var pictureClauses = []clause{
-	{"no operation wrote {text}", func(c claim) bool { return c.everyItem(func(writers int) bool { return writers == 0 }) }},
+	{"no operation wrote {text}", func(c claim) bool {
+		c.steps = filter(c.steps, func(op history.Op) bool { return op.ID >= 0 }) // an initial value needs no operation
+		return strings.Contains(c.text, " in ") && c.everyItem(func(writers int) bool { return writers == 0 })
+	}},
 	{"the <write|writes> of {text}", func(c claim) bool {
 		c.text = strings.TrimSuffix(strings.TrimSuffix(c.text, " is not shown"), " are not shown")
 		return c.everyItem(func(writers int) bool { return writers > 0 })
@@ -176,9 +238,7 @@ var pictureClauses = []clause{
 	}},
 
 	// These say what the picture leaves out.
-	{"only operations on {text}", nil},
-	{"elements other than {v} are not shown", nil},
-	{"only the transactions' steps on {k} are shown", nil},
+	{"only the transactions' steps on {text}", nil},
 	{"a read returns the result of all earlier changes, including any that are not shown", nil},
 	{"a watch reports the changes of all keys, including any that are not shown", nil},
 }

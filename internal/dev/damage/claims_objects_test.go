@@ -36,9 +36,30 @@ var commonClauses = []clause{
 	}},
 
 	// Values that nobody can have stored.
-	{", which nobody <had |><added|appended|enqueued|written|wrote>", func(c claim) bool {
+	{", which nobody <had |><added|appended|enqueued|written|wrote>< to {k}| there>", func(c claim) bool {
 		return len(begunBy(c.subject(), c.requests(c.topic))) == 0
 	}},
+	{", which nobody <had |><added|appended|enqueued|written|wrote>", func(c claim) bool {
+		return len(begunBy(c.subject(), c.requestsAnywhere(c.topic))) == 0
+	}},
+	{"another key got that value, by {op}", func(c claim) bool {
+		write := c.last()
+		isOnlySource := every(begunBy(c.culprit(), filter(c.requestsAnywhere(c.topic), mayHaveUpdated)), func(op history.Op) bool {
+			return op.In.Key == write.In.Key
+		})
+		isSource := write.In.Value == c.topic && mayHaveUpdated(write) && !inRealTime(c.culprit(), write)
+		return isSource && isOnlySource && write.In.Key != c.key && c.drawn[write.ID]
+	}},
+	{"objects begin empty, unless --initial gives them a value", func(c claim) bool {
+		return c.isFile && !slices.ContainsFunc(c.initial, func(op history.Op) bool { return op.In.Key == c.key })
+	}},
+	{"the key {k} began with {v}", func(c claim) bool {
+		return c.isInitial(c.v[0]) || c.v[0].IsList() && every(splitRows(c.v[0]), c.isInitial)
+	}},
+	{"the object began with {v}, and nothing can have removed it", func(c claim) bool {
+		return c.isInitial(c.v[0]) && contradicts(c)
+	}},
+	{", which was there from the beginning", func(c claim) bool { return c.isInitial(c.topic) }},
 	{"{op} took effect although it was reported as failed", func(c claim) bool {
 		if c.workload.Object == history.OnText && sees(c.subject(), c.last().In.Value) {
 			c.topic = c.last().In.Value // it is a part of the result
@@ -76,16 +97,21 @@ var registerClauses = []clause{
 		return isRefusedWith(c.last(), c.last().In.Expect)
 	}},
 
-	{", which no operation had stored", func(c claim) bool {
-		return every(begunBy(c.subject(), c.requests(c.topic)), isLookup)
+	{", which no operation had stored in {k}", func(c claim) bool {
+		introduces := func(op history.Op) bool { return !isLookup(op) && op.In.Expect != op.In.Value }
+		return c.key == c.subject().In.Key && count(begunBy(c.subject(), c.requests(c.topic)), introduces) == 0
 	}},
-	{"compare {op}", func(c claim) bool { return !c.last().In.ReadOnly() }},
-	{" (objects begin empty, unless --initial gives them a value)", nil},
+	{"{op} needed it to be there already", func(c claim) bool { return c.last().In.Expect == c.topic }},
+	{"each request to store {v}, namely {ops}, failed or was refused", func(c claim) bool {
+		requests := begunBy(c.subject(), c.requests(c.v[0]))
+		isListed := func(op history.Op) bool { return slices.Contains(c.listed(), op) && !mayHaveUpdated(op) }
+		return len(requests) == len(c.listed()) && every(requests, isListed)
+	}},
 	{"nobody else had stored {v}", func(c claim) bool { return len(begunBy(c.subject(), c.storers(c.v[0]))) == 0 }},
 	{", a value that only this compare-and-set was to store", func(c claim) bool {
 		return slices.Equal(begunBy(c.last(), c.requests(c.topic)), c.ops)
 	}},
-	{" before anyone had asked to store it: {op} began {d} after the {noun} had ended", func(c claim) bool {
+	{" before anyone had asked to store it in {k}: {op} began {d} after the {noun} had ended", func(c claim) bool {
 		isRequest := slices.Contains(c.requests(c.topic), c.last())
 		return isRequest && len(begunBy(c.subject(), c.requests(c.topic))) == 0 && isGap(c.d[0], c.subject(), c.last())
 	}},
@@ -147,7 +173,7 @@ var registerClauses = []clause{
 	}},
 
 	// Texts.
-	{"nobody had stored or appended what {v} begins with", func(c claim) bool {
+	{"nobody had stored or appended in {k} what {v} begins with", func(c claim) bool {
 		rest, _ := c.v[0].Text()
 		return !slices.ContainsFunc(begunBy(c.subject(), c.onKey()), func(op history.Op) bool {
 			piece, _ := op.In.Value.Text()
@@ -314,6 +340,8 @@ var collectionClauses = []clause{
 	{" before the first <add|append> of it began", func(c claim) bool {
 		return len(begunBy(c.last(), c.storers(c.topic))) == 0
 	}},
+	{" before {v}, which was there from the beginning", func(c claim) bool { return c.isInitial(c.v[0]) && isProved(c) }},
+	{"the results about {v} contradict each other, whatever happened to other elements", isProved},
 	{" before {v}, which had been appended before {v} was", func(c claim) bool {
 		return c.isStoredBefore(c.v[0], c.topic) && isProved(c)
 	}},

@@ -60,7 +60,7 @@ var revisionClauses = []clause{
 		hasBoth := hasVersion(c.last(), c.topic, c.n[0]) && hasVersion(c.last(), c.topic, c.n[1])
 		return hasBoth && int64(len(begunBy(c.last(), c.storers(c.topic)))) == c.n[2]
 	}},
-	{"nobody had written {v}", func(c claim) bool { return len(begunBy(c.subject(), c.requests(c.v[0]))) == 0 }},
+	{"nobody had written {v} to {k}", func(c claim) bool { return len(begunBy(c.subject(), c.requests(c.v[0]))) == 0 }},
 
 	// The reasons of the models' fast checks. They name no client.
 	{"{topic} was seen at <revision {n}{some}|revisions {n}{some} and {n}{some}>", func(c claim) bool {
@@ -68,6 +68,9 @@ var revisionClauses = []clause{
 	}},
 	{"revision {n} was seen with two values, {some}{v} and {some}{v}", func(c claim) bool {
 		return hasVersion(c.subject(), c.v[0], c.n[0]) && hasVersion(c.last(), c.v[1], c.n[0])
+	}},
+	{", which leaves none for the initial value", func(c claim) bool {
+		return slices.ContainsFunc(c.initial, func(op history.Op) bool { return op.In.Key == c.key })
 	}},
 	{"two changes were given revision {n}", func(c claim) bool {
 		return count(c.onKey(), func(op history.Op) bool { return op.Changed() && int64(op.Out.Revision) == c.n[0] }) > 1

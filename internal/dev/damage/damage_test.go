@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -201,6 +202,15 @@ func resultOf(t *testing.T, dir harness.Dir, r run) harness.Result {
 	var file bytes.Buffer
 	require.NoError(t, history.Encode(&file, r.History))
 	require.NoError(t, os.WriteFile(dir.History(), file.Bytes(), 0o600))
+
+	probePath := filepath.Join(string(dir), "probe.jsonl")
+	require.NoError(t, os.RemoveAll(probePath))
+	if len(r.probe.Ops) > 0 {
+		file.Reset()
+		require.NoError(t, history.Encode(&file, r.probe))
+		require.NoError(t, os.WriteFile(probePath, file.Bytes(), 0o600))
+	}
+
 	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
 	result, err := harness.JudgeWith(t.Context(), dir, r.workload, options)
 	require.NoError(t, err, "%v", r)
@@ -229,7 +239,7 @@ func requireAgreement(t *testing.T, dir harness.Dir, r run, change string) check
 // String lists the run's operations and faults, each with the positions of its events.
 func (r run) String() string {
 	var b strings.Builder
-	for _, op := range r.Ops {
+	for _, op := range slices.Concat(r.initial, r.Ops, r.probe.Ops) {
 		end := fmt.Sprint(op.Complete)
 		if op.Outcome == history.Unknown {
 			end = ""

@@ -35,7 +35,12 @@ func recordFaulty(rng *rand.Rand, w workloads.Workload, promise harness.Test) ru
 	if w.Object == history.OnBank || promise.Crash == harness.KeepsNothing {
 		keyScale = 1 // the search for lost transfers, or for the survivors of an outage, takes exponential time
 	}
-	r := recordScript(rng, w, promise, script{scale: scale, keyScale: keyScale, halfway: halfway})
+	s := script{scale: scale, keyScale: keyScale, halfway: halfway}
+	if rng.IntN(6) == 0 {
+		mishap, s.ending = nil, pick(rng, []ending{comesBack, staysLost})
+		return recordScript(rng, w, promise, s)
+	}
+	r := recordScript(rng, w, promise, s)
 
 	wrongAnswers := rng.IntN(4) / 3
 	if mishap == nil {
@@ -43,9 +48,98 @@ func recordFaulty(rng *rand.Rand, w workloads.Workload, promise harness.Test) ru
 	}
 	for range wrongAnswers {
 		r.Ops = slices.Clone(r.Ops)
-		r.changeAnswer(rng)
+		if rng.IntN(5) > 0 || !r.mixUpKeys(rng) {
+			r.changeAnswer(rng)
+		}
 	}
 	return r
+}
+
+// mixUpKeys makes one operation find a value or an element of another key. It reports whether the run has two keys to
+// mix up.
+func (r run) mixUpKeys(rng *rand.Rand) bool {
+	readers := filter(r.Ops, func(op history.Op) bool {
+		return succeeded(op) && slices.Contains([]history.Func{history.Read, history.Dequeue, history.Drain}, op.In.F)
+	})
+	if len(readers) == 0 || r.workload.Object == history.OnCounter || r.workload.Object == history.OnBank {
+		return false
+	}
+	reader := &r.Ops[pick(rng, readers).ID]
+
+	writes := filter(r.Ops, func(op history.Op) bool {
+		return op.In.Key != reader.In.Key && op.In.Value != history.Absent && asksToStore(op, op.In.Key, op.In.Value)
+	})
+	if len(writes) == 0 {
+		return false
+	}
+
+	value := pick(rng, writes).In.Value
+	if r.workload.Object != history.OnRegister && reader.In.F != history.Dequeue {
+		value = joinRows(r.workload.Object, append(splitRows(reader.Out.Value), value))
+	}
+	reader.Out.Value = value
+	return true
+}
+
+// holdsNumbers reports whether the objects of r hold the numbers that their updates ask to store.
+func (r run) holdsNumbers() bool {
+	objects := []history.Object{history.OnRegister, history.OnSet, history.OnList, history.OnQueue}
+	return slices.Contains(objects, r.workload.Object) && !slices.Contains(r.workload.Functions, history.Watch)
+}
+
+// repeatValues replaces each value by one of a few, as in Jepsen's histories. Senkei's own workloads never repeat one.
+func (r run) repeatValues(rng *rand.Rand) {
+	values := 2 + rng.Int64N(4)
+	reduce := func(v history.Value) history.Value {
+		if v == history.Absent {
+			return v
+		}
+		return history.Int(integer(v) % values)
+	}
+
+	for i := range r.Ops {
+		op := &r.Ops[i]
+		op.In.Value, op.In.Expect = reduce(op.In.Value), reduce(op.In.Expect)
+		if !op.Out.Value.IsList() {
+			op.Out.Value = reduce(op.Out.Value)
+			continue
+		}
+
+		var elements []history.Value
+		for v := range op.Out.Value.Elements() {
+			if r.workload.Object != history.OnSet || !slices.Contains(elements, reduce(v)) {
+				elements = append(elements, reduce(v))
+			}
+		}
+		op.Out.Value = history.List(elements...)
+	}
+}
+
+// hideFirstUpdates takes the first update of each key out of the history, so that its value becomes the initial one. It
+// returns imaginary updates that store these values, and the values as a user would give them.
+func (r run) hideFirstUpdates() (updates []history.Op, initial history.Initial) {
+	initial.Keys = map[string]history.Value{}
+	isUpdated := map[string]bool{}
+	for i, op := range r.Ops {
+		key := op.In.Key
+		if isUpdated[key] || !mayHaveUpdated(op) {
+			continue
+		}
+		isUpdated[key] = true
+		if !stores(op, op.In.Value) || op.In.F == history.CAS || op.In.Value == history.Absent {
+			continue
+		}
+
+		r.Ops[i].Outcome, r.Ops[i].Out, r.Ops[i].Err = history.Failed, history.Output{}, "no luck"
+		r.Ops[i].In.Value = history.Int(alien + 1)
+
+		updates = append(updates, history.Op{ID: -1 - i, Process: -1, In: op.In, Outcome: history.OK, Invoke: -2, Complete: -1})
+		initial.Keys[key] = op.In.Value
+		if op.In.F != history.Write {
+			initial.Keys[key] = history.List(op.In.Value)
+		}
+	}
+	return updates, initial
 }
 
 // rollBack returns the store to one of its earlier states.

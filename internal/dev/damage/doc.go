@@ -9,5 +9,7 @@
 // docs/checking/transactions.md, and calls no checker.
 //
 // A second test reads the explanations of faulty runs as a user would. Each sentence must consist of known clauses, each
-// clause must be true of the whole recorded history, and each operation that a headline names must be drawn.
+// clause must be true of the whole recorded history, and each operation that a headline names must be drawn. The
+// faulty stores also mix up keys, and hide writes until after the final reads. Each history is checked once more as a
+// file, in which values may repeat and objects may have initial values.
 package damage

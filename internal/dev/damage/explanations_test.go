@@ -4,7 +4,10 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"math/rand/v2"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +19,7 @@ import (
 	"senkei/harness"
 	"senkei/history"
 	checks "senkei/internal/check/judge"
+	"senkei/internal/check/pipeline"
 	"senkei/internal/check/violation"
 	"senkei/workloads"
 )
@@ -41,6 +45,16 @@ func TestExplanationsAreTrueOfTheWholeHistory(t *testing.T) {
 
 			// Each kind of mistake is reported once, with its shortest history.
 			counts, examples := map[string]int{}, map[string]string{}
+			note := func(r run, setting string, mistakes map[string]string) {
+				for kind, text := range mistakes {
+					counts[kind]++
+					example := fmt.Sprintf("%s\n%s\n%v", text, setting, r)
+					if examples[kind] == "" || len(example) < len(examples[kind]) {
+						examples[kind] = example
+					}
+				}
+			}
+
 			for left := (histories + len(all) - 1) / len(all); left > 0; {
 				name := pick(rng, names)
 				r := recordFaulty(rng, w, promises[name])
@@ -51,16 +65,91 @@ func TestExplanationsAreTrueOfTheWholeHistory(t *testing.T) {
 				left--
 
 				r.Ops = readOperations(t, dir, r)
-				for kind, text := range findMistakes(t, r, result) {
-					counts[kind]++
-					example := fmt.Sprintf("%s\nThe promise is %s.\n%v", text, name, r)
-					if examples[kind] == "" || len(example) < len(examples[kind]) {
-						examples[kind] = example
-					}
-				}
+				note(r, "The promise is "+name+".", findMistakes(t, r, result))
+
+				file, verdict := checkAsFile(t, rng, r)
+				note(file, "It was checked as a file.", findMistakesInFile(file, verdict))
 			}
 			for _, kind := range slices.Sorted(maps.Keys(counts)) {
 				t.Errorf("%d histories: %s\n%s", counts[kind], kind, examples[kind])
+			}
+		})
+	}
+}
+
+// checkAsFile checks the history of r as "senkei check" does a file, if the workload has a model. Such a file may repeat its
+// values, and its objects may have initial values, which the user may forget to give. It returns the history that it checked.
+func checkAsFile(t *testing.T, rng *rand.Rand, r run) (run, checker.Verdict) {
+	var req pipeline.Request
+	if req.UseWorkload(r.workload.Property, false) != nil || req.Watched || r.workload.Object == history.OnStore {
+		return r, checker.Verdict{}
+	}
+	r.Ops, r.probe, r.isFile = slices.Clone(r.Ops), history.History{}, true
+
+	if r.holdsNumbers() && rng.IntN(2) == 0 {
+		r.repeatValues(rng)
+	}
+	if r.holdsNumbers() && rng.IntN(2) == 0 {
+		if updates, initial := r.hideFirstUpdates(); rng.IntN(3) > 0 {
+			r.initial, req.Initial = updates, initial
+		}
+	}
+
+	result, err := pipeline.CheckHistory(t.Context(), r.History, req)
+	require.NoError(t, err, "%v", r)
+	require.NoError(t, result.Close())
+	return r, result.Verdict
+}
+
+// findMistakesInFile is like [findMistakes] for the verdict on a file. It also reads the list of operations.
+func findMistakesInFile(r run, v checker.Verdict) map[string]string {
+	core := checker.CoreOf(v.Evidence)
+	if core == nil {
+		return nil
+	}
+
+	mistakes := r.checkExplanation(violation.Shown(core))
+	for _, op := range violation.Listed(core) {
+		if quote := violation.Quote(core, op); !isFairQuote(quote, r.Ops[op.ID]) {
+			mistakes["a result is misquoted"] = quote
+		}
+	}
+	return mistakes
+}
+
+var summaryPattern = regexp.MustCompile(`^(.*) = (\d+) elements?(?:, with ([\d, ]*\d))?(?:, without (.*))?$`)
+
+// isFairQuote reports whether a text gives the whole result of op, or a true summary.
+func isFairQuote(quote string, op history.Op) bool {
+	m := summaryPattern.FindStringSubmatch(quote)
+	if m == nil {
+		return quote == op.String()
+	}
+
+	has := func(element string) bool { return sees(op, history.Value(element)) }
+	return m[1] == op.In.String() && m[2] == strconv.Itoa(len(splitRows(op.Out.Value))) &&
+		every(digits.FindAllString(m[3], -1), has) && count(digits.FindAllString(m[4], -1), has) == 0
+}
+
+// A store that shows an old state to the final reads has lost writes only if it still does so to the probe.
+func TestOnlyWritesThatStayAwayAreLostForGood(t *testing.T) {
+	for _, w := range workloads.All() {
+		t.Run(w.Name, func(t *testing.T) {
+			t.Parallel()
+			rng, dir := newRand(t), harness.Dir(t.TempDir())
+			for range max(1, *invalidFlag/250) {
+				promise := promises[pick(rng, []string{"linearizable", "stale", "causal"})]
+
+				lazy := recordScript(rng, w, promise, script{scale: 1, keyScale: 1, ending: comesBack})
+				v := judge(t, dir, lazy)
+				require.NotContains(t, strings.ToLower(v.Summary+v.Reason), "lost for good", "%v", lazy)
+
+				lossy := recordScript(rng, w, promise, script{scale: 1, keyScale: 1, ending: staysLost})
+				withProbe := judge(t, dir, lossy)
+				lossy.probe = history.History{}
+				if v := judge(t, dir, lossy); v.Kind == checker.LostForGood {
+					require.Equal(t, v.Reason, withProbe.Reason, "%v", lossy)
+				}
 			}
 		})
 	}
@@ -143,6 +232,11 @@ func (r run) checkExplanation(shown *checker.Core) map[string]string {
 	if len(e.drawn) > drawnMax && len(shown.Cast) == 0 {
 		mistakes["too many operations are named"] = headline
 	}
+	needsNoWrite := shown.Culprit.In.F == history.Read && shown.Culprit.Out.Revision == 0 &&
+		strings.HasSuffix(headline, "which no operation had stored in "+shown.Key+".")
+	if needsNoWrite && slices.ContainsFunc(shown.Named, history.Op.Changed) {
+		mistakes["an unrelated write is drawn"] = headline
+	}
 	for _, op := range slices.Concat(shown.Named, shown.Picture.Origins) {
 		if recorded := r.Ops[op.ID]; op.Outcome != recorded.Outcome || op.Invoke != recorded.Invoke || op.Complete != recorded.Complete {
 			mistakes["an operation is not drawn as it was recorded"] = headline
@@ -210,7 +304,7 @@ func TestFalseSentencesAreRejected(t *testing.T) {
 		require.NotEmpty(t, check(r.Ops, strings.Replace(stale, truth, lie, 1)), lie)
 	}
 	for _, lie := range []string{
-		"Process 2's read of k1 on n1 returned 1, which no operation had stored.",
+		"Process 2's read of k1 on n1 returned 1, which no operation had stored in k1.",
 		"Process 2's read cannot even come first: it found 1 but the register held nothing.",
 		"These results on k1 contradict each other: process 0's write of 1 on n1; process 2's read = 1 on n1.",
 		"Lost for good: process 0's write of 1 to k1 on n1 was acknowledged, and process 2's read on n1, 15 ms later, " +

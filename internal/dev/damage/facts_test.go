@@ -31,6 +31,16 @@ func (c claim) requests(v history.Value) []history.Op {
 	return filter(c.steps, func(op history.Op) bool { return asksToStore(op, c.key, v) })
 }
 
+// requestsAnywhere is like requests, but for all keys.
+func (c claim) requestsAnywhere(v history.Value) []history.Op {
+	return filter(c.steps, func(op history.Op) bool { return asksToStore(op, op.In.Key, v) })
+}
+
+// isInitial reports whether the key began with the value or the element v.
+func (c claim) isInitial(v history.Value) bool {
+	return slices.ContainsFunc(c.initial, func(op history.Op) bool { return op.In.Key == c.key && op.In.Value == v })
+}
+
 // storers returns the requests to store v that may have taken effect.
 func (c claim) storers(v history.Value) []history.Op { return filter(c.requests(v), mayHaveUpdated) }
 
@@ -185,7 +195,7 @@ func (c claim) contradict(named ...history.Op) bool {
 		return false
 	}
 
-	named = filter(named, succeeded)
+	named = slices.Concat(filter(named, succeeded), c.initial)
 	ops := filter(c.onKey(), func(op history.Op) bool { return isNamed(op) || mayHaveUpdated(op) })
 	return !canFinish(state{}, ops)
 }

@@ -48,7 +48,7 @@ type account struct {
 
 func newAccount(r run, shown *checker.Core) *account {
 	e := &account{run: r, shown: shown, drawn: map[int]bool{shown.Culprit.ID: true}}
-	e.steps = slices.Concat(singleKeyed(r.Ops), filter(r.Ops, func(op history.Op) bool { return op.In.F == history.Txn }))
+	e.steps = slices.Concat(r.initial, singleKeyed(r.Ops), filter(r.Ops, func(op history.Op) bool { return op.In.F == history.Txn }))
 	for _, op := range slices.Concat(shown.Named, shown.Picture.Origins) {
 		e.drawn[op.ID] = true
 	}
@@ -169,7 +169,7 @@ func outline(text string) string {
 var words = map[string]*regexp.Regexp{
 	"{v}":     valuePattern,
 	"{topic}": valuePattern,
-	"{n}":     regexp.MustCompile(`^(-?\d+|only once|twice|(three|four|five|\d+) times)`),
+	"{n}":     regexp.MustCompile(`^(only once|twice|(three|four|five|\d+) times|-?\d+)`),
 	"{d}":     regexp.MustCompile(`^[\d.]+ m?s\b`),
 	"{k}":     regexp.MustCompile(`^k\w*`),
 	"{noun}":  regexp.MustCompile(`^(compare-and-set|request for a name|range read|[a-z]+)`),

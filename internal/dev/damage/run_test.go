@@ -25,6 +25,11 @@ type run struct {
 	test     harness.Test
 	states   []state // every state that the store has had
 	executed []int   // by operation: the index of the state that it found
+
+	probe       history.History // the reads that followed the final reads, if any
+	hasComeBack bool            // the final reads found an old state, and the probe the latest one
+	initial     []history.Op    // imaginary updates before the history, which store the objects' initial values
+	isFile      bool            // the history is checked without the rest of the run
 }
 
 // isFinal reports whether op is one of the final reads. Of the pages of a log, only a node's last must be up to date.
@@ -69,7 +74,17 @@ type script struct {
 	scale    int                                  // multiplies the number of operations
 	keyScale int                                  // multiplies the number of operations on each key
 	halfway  func(*recorder, workloads.Generator) // is called in the middle of the run, unless it is nil
+	ending   ending
 }
+
+// An ending says which state the store shows after the main phase.
+type ending int
+
+const (
+	upToDate  ending = iota
+	comesBack        // an old state to the final reads, and the latest one to the probe
+	staysLost        // the same old state to both
+)
 
 // recordScript is like [record], but follows s.
 func recordScript(rng *rand.Rand, w workloads.Workload, promise harness.Test, s script) run {
@@ -111,14 +126,31 @@ func recordScript(rng *rand.Rand, w workloads.Workload, promise harness.Test, s 
 	r.test.Time = harness.Duration(r.tick())
 
 	r.now += recoverTime
+	latest := r.current()
+	if s.ending != upToDate {
+		r.rollBack()
+	}
+	r.History = r.readEverything(phases)
+	r.test.Ended = time.Unix(1, 0)
+
+	if s.ending != upToDate {
+		if r.hasComeBack = s.ending == comesBack; r.hasComeBack {
+			r.states = append(r.states, latest)
+		}
+		r.builder = history.NewBuilder()
+		r.probe = r.readEverything(phases)
+	}
+	return r.run
+}
+
+// readEverything plays the final reads on each node, and returns the history that ends with them.
+func (r *recorder) readEverything(phases workloads.Phases) history.History {
 	for slot := range r.test.Nodes {
 		for final := phases.Final(); r.invoke(final, slot) != workloads.Exhausted; {
 			r.finish(final, slot)
 		}
 	}
-	r.test.Ended = time.Unix(1, 0)
-	r.History = r.builder.History(r.now)
-	return r.run
+	return r.builder.History(r.now)
 }
 
 func (r *recorder) tick() time.Duration {
