@@ -122,8 +122,14 @@ var lossClauses = []clause{
 	{"a stale read can show a write that is lost already", nil},
 	{"in force <between|between these operations|earlier, since the write|between these operations, on other nodes>: {text}", func(c claim) bool {
 		first := slices.MinFunc(append(slices.Clone(c.shown.Ops), c.headline...), func(a, b history.Op) int { return a.Invoke - b.Invoke })
+		last := c.culprit() // a dirty read shows only in a later one
+		for _, op := range c.shown.Named {
+			if succeeded(op) && op.Complete > last.Complete {
+				last = op
+			}
+		}
 		return every(strings.Split(c.text, "; "), func(text string) bool {
-			return slices.ContainsFunc(c.faultsDuring(first, c.culprit()), func(f history.Span) bool {
+			return slices.ContainsFunc(c.faultsDuring(first, last), func(f history.Span) bool {
 				return text == f.Text || text == f.Text+" at "+stamp(f.Start)
 			})
 		})

@@ -224,12 +224,8 @@ var collectionClauses = []clause{
 	{"nobody can have taken it", contradicts},
 	{"not all of it can have been taken", func(c claim) bool {
 		others := begunBy(c.subject(), c.onKey())
-		isMissing := func(op history.Op) bool {
-			isDue := op.In.F == history.Enqueue && succeeded(op) && inRealTime(op, c.subject())
-			return isDue && timesSeen(op.In.Value, others...) == 0
-		}
 		mayHaveTaken := func(op history.Op) bool { return op.In.F == history.Dequeue && op.Outcome == history.Unknown }
-		return count(others, isMissing) > count(others, mayHaveTaken)
+		return int64(len(c.missingFrom(c.subject(), others...))) > count(others, mayHaveTaken)
 	}},
 	{" missed an element", contradictsWithListed},
 	{"whichever read came first, the other one misses an element", contradicts},

@@ -232,9 +232,11 @@ func (r run) checkExplanation(shown *checker.Core) map[string]string {
 	if len(e.drawn) > drawnMax && len(shown.Cast) == 0 {
 		mistakes["too many operations are named"] = headline
 	}
-	needsNoWrite := shown.Culprit.In.F == history.Read && shown.Culprit.Out.Revision == 0 &&
-		strings.HasSuffix(headline, "which no operation had stored in "+shown.Key+".")
-	if needsNoWrite && slices.ContainsFunc(shown.Named, history.Op.Changed) {
+
+	// A proof by revisions may need a write of another value.
+	isPlainWrite := func(op history.Op) bool { return op.Changed() && op.Out.Revision == 0 }
+	isUnwritten := strings.HasSuffix(headline, "which no operation had stored in "+shown.Key+".")
+	if isUnwritten && shown.Culprit.In.F == history.Read && slices.ContainsFunc(shown.Named, isPlainWrite) {
 		mistakes["an unrelated write is drawn"] = headline
 	}
 	for _, op := range slices.Concat(shown.Named, shown.Picture.Origins) {
