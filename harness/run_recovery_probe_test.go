@@ -144,6 +144,7 @@ type lazyStore struct {
 	hasLostData bool // the old keys stay empty
 	isApplied   bool
 	oldKeys     map[string]bool
+	rereads     int // requests for old keys after the first update
 }
 
 func (s *lazyStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
@@ -158,33 +159,50 @@ func (s *lazyStore) Invoke(p history.Process, n history.NodeID, in history.Input
 	}
 
 	s.isApplied = s.isApplied || !in.ReadOnly()
+	if s.isApplied && s.oldKeys[in.Key] {
+		s.rereads++
+	}
 	if n == "n3" && in.ReadOnly() || s.oldKeys[in.Key] && (s.hasLostData || !s.isApplied) {
 		in.Key = "none"
 	}
 	s.fake.Invoke(p, n, in)
 }
 
+// runLazyStore returns the result of a run of s, in which every node restarts.
+func runLazyStore(t *testing.T, s *lazyStore, runtime string, loopVersion int) Result {
+	s.fake, s.oldKeys = newFake(), map[string]bool{}
+	test := Test{
+		Runtime: runtime, LoopVersion: loopVersion, Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
+		StaleReads: true, Time: Duration(3 * time.Second), Recover: Duration(5 * time.Second),
+	}
+	parts := Parts{
+		Runtime: s, Workload: workloads.Register(),
+		Schedule: nemesis.Schedule{{At: 2 * time.Second, For: 2 * time.Second, Fault: killFragile}},
+	}
+	parts.Workload.Timeline = nil // to save time
+
+	dir, err := NewDir(t.TempDir(), "lazy", time.Now())
+	require.NoError(t, err)
+	require.NoError(t, Run(t.Context(), test, parts, dir))
+	r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	return r
+}
+
 func TestAStuckProbeStillFindsTheWritesThatComeBack(t *testing.T) {
 	for _, hasLostData := range []bool{false, true} {
-		s := &lazyStore{hasLostData: hasLostData, oldKeys: map[string]bool{}}
-		s.fake = newFake()
-		test := Test{
-			Runtime: "local", Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1, StaleReads: true,
-			Time: Duration(3 * time.Second), Recover: Duration(5 * time.Second),
-		}
-		parts := Parts{
-			Runtime: s, Workload: workloads.Register(),
-			Schedule: nemesis.Schedule{{At: 2 * time.Second, For: 2 * time.Second, Fault: killFragile}},
-		}
-		parts.Workload.Timeline = nil // to save time
-
-		dir, err := NewDir(t.TempDir(), "lazy", time.Now())
-		require.NoError(t, err)
-		require.NoError(t, Run(t.Context(), test, parts, dir))
-		r, err := Judge(t.Context(), dir, parts.Workload, RunProperties(), checker.Limits{})
-		require.NoError(t, err)
+		r := runLazyStore(t, &lazyStore{hasLostData: hasLostData}, "local", 0)
 		require.Equal(t, hasLostData, hasPart(r, checker.Invalid, checker.LostForGood), r.Reason)
 	}
+}
+
+func TestAStoredSimulationKeepsTheRequestsOfItsStuckProbe(t *testing.T) {
+	stored, fresh := &lazyStore{}, &lazyStore{}
+	runLazyStore(t, stored, "virtual", 1)
+	runLazyStore(t, fresh, "virtual", 2)
+
+	require.Zero(t, stored.rereads)
+	require.Positive(t, fresh.rereads)
 }
 
 // restrictedStore is a fake cluster that refuses some requests by design, from its start on.

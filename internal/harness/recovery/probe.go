@@ -140,10 +140,10 @@ func (p *Probe) beginOldKeys(now time.Duration) {
 // beginRereads reads the workload's keys that the probe has not reached, the newest first. A store may show its last
 // writes only after a further update, and they would otherwise count as lost. These reads demand nothing.
 func (p *Probe) beginRereads(now time.Duration) {
-	if !p.hasStored {
+	b := p.baseline
+	if !p.hasStored || b.clients.SkipsRereads {
 		return
 	}
-	b := p.baseline
 	p.waitingUntil = now + oldKeysTime
 
 	for _, key := range slices.Backward(b.order) {
