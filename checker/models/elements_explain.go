@@ -166,7 +166,8 @@ func explainElements(ops, essential []history.Op, put string) *narrative {
 
 // explainMissingInitial explains a read that lacks one of the initial elements.
 func explainMissingInitial(ops []history.Op, read history.Op) *narrative {
-	found := returnedElements(read)
+	// The proof may have cut the result down to other elements.
+	found := returnedElements(asRecorded(ops, read))
 	tookElement := isRemoval(read) && len(found) > 0
 	if addsElement(read.In.F) || tookElement {
 		return nil

@@ -53,6 +53,8 @@ func TestEachModelExplainsViolations(t *testing.T) {
 			[]string{`Process 3's read of k1 on n3 returned "1;7;", but nobody had stored or appended in k1 what "7;" begins with.`}},
 		{"a text that only begins like a failed append", specs.KV, strings.Replace(line("1", "append", "k1", `" 9"`, `" 9"`), `"ok"`, `"fail"`, 1) + line("3", "read", "k1", "null", `" 99"`),
 			[]string{`Process 3's read of k1 on n3 returned " 99", but nobody had stored or appended in k1 what " 99" begins with.`}},
+		{"a failed append before a foreign text", specs.KV, strings.Replace(line("1", "append", "k1", `" 1"`, `" 1"`), `"ok"`, `"fail"`, 1) + line("3", "read", "k1", "null", `" 1 99"`),
+			[]string{`Process 3's read of k1 on n3 returned " 1 99", so process 1's append of " 1" on n1 took effect although it was reported as failed.`}},
 		{"a text whose pieces changed places", specs.KV, line("1", "append", "k1", `"1;"`, `"1;"`) + line("2", "append", "k1", `"2;"`, `"2;"`) + line("3", "read", "k1", "null", `"2;1;"`),
 			[]string{`Process 3's read of k1 on n3 returned "2;" before "1;", but process 1 had appended "1;" on n1 500 µs before process 2 appended "2;" on n2.`}},
 		{"a list whose elements changed places", specs.List, line("1", "append", "k1", "1", "1") + line("2", "append", "k1", "2", "2") + line("3", "read", "k1", "null", "[2,1]"),
@@ -210,4 +212,21 @@ func TestAnOvertakenElementIsNotNamedIfALostDequeueMayHaveTakenIt(t *testing.T) 
 		"This is the last operation of the proof: process 30's dequeue on n30 returned 10.",
 	}, core.Sentences)
 	require.Contains(t, core.Named, h.Ops[older], "the enqueue of 10")
+}
+
+func TestInitialValuesAreNotMisreported(t *testing.T) {
+	list, err := specs.List.Beginning(history.Initial{Every: "[1]"})
+	require.NoError(t, err)
+	swapped := line("1", "append", "k1", "2", "2") + line("2", "append", "k1", "3", "3") + line("3", "read", "k1", "null", "[1,3,2]")
+	require.Contains(t, explainLines(t, list, swapped)[0], "returned 3 before 2")
+	require.Contains(t, explainLines(t, list, line("1", "read", "k1", "null", "[]"))[0], "lacks 1, which was there from the beginning")
+
+	register, err := specs.VersionedRegister.Beginning(history.Initial{Every: "1"})
+	require.NoError(t, err)
+	const revived = `{"type":"invoke","process":1,"f":"write","value":2}
+{"type":"invoke","process":2,"f":"read"}
+{"type":"ok","process":1,"f":"write","value":2,"revision":2}
+{"type":"ok","process":2,"f":"read","value":1,"revision":3}
+`
+	require.Equal(t, "1 was seen at revision 3, but no write can have stored it there.", explainLines(t, register, revived)[0])
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -75,8 +77,8 @@ func explainForeignText(ops []history.Op, read history.Op, found history.Value, 
 		return after, found && piece != ""
 	}
 
-	// Of the failed requests that fit, the longest is the likeliest. A request does not fit if it leaves another foreign
-	// text, as "9" does of "99".
+	// Of the failed requests that fit, the longest is the likeliest. A request does not fit if it ends within a
+	// foreign word, as "9" does in "99".
 	var failed history.Value
 	for _, op := range ops {
 		after, begins := cutPiece(rest, op)
@@ -87,7 +89,7 @@ func explainForeignText(ops []history.Op, read history.Op, found history.Value, 
 			_, found := cutPiece(after, next)
 			return found
 		}
-		if after == "" || slices.ContainsFunc(ops, continues) {
+		if !splitsWord(rest, len(rest)-len(after)) || slices.ContainsFunc(ops, continues) {
 			failed = op.In.Value
 		}
 	}
@@ -98,6 +100,14 @@ func explainForeignText(ops []history.Op, read history.Op, found history.Value, 
 	}
 	return tell(fmt.Sprintf("%s, but nobody had stored or appended%s what %s begins with",
 		seen, underKey("in", read), history.Text(rest)))
+}
+
+// splitsWord reports whether text has a letter or a digit on both sides of an offset.
+func splitsWord(text string, offset int) bool {
+	isInWord := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	before, _ := utf8.DecodeLastRuneInString(text[:offset])
+	after, _ := utf8.DecodeRuneInString(text[offset:])
+	return isInWord(before) && isInWord(after)
 }
 
 // pieceOffsets splits a text into pieces, each of which is a string that some operation wrote or appended. It

@@ -104,13 +104,20 @@ func (r *revisions) describeUncreated(v *version) (why string, suspects []int) {
 			stored++
 		}
 	}
+
+	why = fmt.Sprintf("%s was seen at revision %d, but no write can have stored it there", v.value, v.revision)
 	for _, other := range r.versions {
-		if stored == 1 && other.seen != noIndex && other.value == v.value && other.revision != v.revision {
-			return fmt.Sprintf("%s was seen at revisions %d and %d, but it had been written only once by then",
-				v.value, min(other.revision, v.revision), max(other.revision, v.revision)), []int{other.seen, v.seen}
+		if stored != 1 || other.seen == noIndex || other.value != v.value || other.revision == v.revision {
+			continue
 		}
+		// The revision of an initial value is only the lowest that it can have. Nobody need have seen it there.
+		if !model.IsStep(r.ops[other.seen]) {
+			why = fmt.Sprintf("%s was seen at revisions %d and %d, but it had been written only once by then",
+				v.value, min(other.revision, v.revision), max(other.revision, v.revision))
+		}
+		return why, []int{other.seen, v.seen}
 	}
-	return fmt.Sprintf("%s was seen at revision %d, but no write can have stored it there", v.value, v.revision), []int{v.seen}
+	return why, []int{v.seen}
 }
 
 // assignCreators finds, for each revision that somebody saw, the update that wrote it. Usually an acknowledged
