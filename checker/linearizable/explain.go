@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/linearizable/engine"
 	"senkei/checker/linearizable/explain"
 	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/search"
 	"senkei/checker/model"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -71,6 +73,8 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 	case ctx.Err() != nil && f.why == "":
 		evidence.Sentences = []string{fmt.Sprintf("These operations have no legal order; the time was over before it "+
 			"was found which one is at fault. It ended no later than %s.", culprit.Subject())}
+	case f.why == "" && l.canReconcile(ctx, model.Apart(l.historyToExplain(h.Ops, core, *evidence)), essential):
+		evidence.Sentences = []string{blameWithOthers(key, withWholeResults(essential, h.Ops)[len(essential)-1])}
 	default:
 		evidence.Sentences = explain.Plainly(*evidence, withWholeResults(essential, h.Ops), f.why)
 	}
@@ -95,6 +99,35 @@ func (l linearizable) explain(ctx context.Context, key string, h history.History
 		evidence.Sentences = append(evidence.Sentences, explain.AboutFaults(earlier)...)
 	}
 	return evidence
+}
+
+// reconcileSteps limits the search of canReconcile, in calls of the model's Step method.
+const reconcileSteps = 1 << 17
+
+// canReconcile reports whether it finds a legal order of ops in which only the essential operations keep their results.
+// [explain.Essential] has little time to look for one, so it may have left out an operation that the proof needs.
+func (l linearizable) canReconcile(ctx context.Context, ops, essential []history.Op) bool {
+	if len(essential) > namedMax {
+		return false // no sentence lists so long a proof
+	}
+
+	free := make([]bool, len(ops))
+	for i, op := range ops {
+		isEssential := slices.ContainsFunc(essential, func(other history.Op) bool { return other.ID == op.ID })
+		free[i] = op.Outcome != history.Unknown && !isEssential && !model.IsStep(op)
+	}
+	answer, _ := search.Free(ctx, l.Object, ops, free, reconcileSteps, l.limits.MemoryBytes)
+	return answer == engine.Legal
+}
+
+// blameWithOthers returns a sentence about a result that is illegal only together with others, which it does not name.
+func blameWithOthers(key string, op history.Op) string {
+	on := ""
+	if key != "" {
+		on = " on " + history.ShowKey(key)
+	}
+	return textfmt.Sentence(fmt.Sprintf(
+		"%s, but no order of the operations%s explains that together with the other results", op.Claim(), on))
 }
 
 // contradictionSearchOpsMax keeps explanations cheap. To explain a violation, we search the history for
