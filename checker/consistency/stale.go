@@ -116,8 +116,10 @@ func restorePositions(c checker.Core, h history.History) *checker.Core {
 	})
 	slices.SortFunc(c.Ops, func(a, b history.Op) int { return a.Invoke - b.Invoke })
 
-	// The explanation may be about later answers than the proof.
-	shown := violation.Shown(&c)
+	// The explanation may be about later answers than the proof, and its picture omits a write that only dates it.
+	drawn := c
+	drawn.Picture = violation.Illustrate(&c, nil, func(string) ([]history.Op, error) { return h.Ops, nil })
+	shown := violation.Shown(&drawn)
 	from := shown.Culprit.Invoke
 	for _, op := range shown.Ops {
 		from = min(from, op.Complete)

@@ -182,3 +182,16 @@ func TestStaleReadsKeepsTheInitialValues(t *testing.T) {
 	p := consistency.StaleReads(linearizable.Beginning(models.Register{}, initial))
 	require.Equal(t, initial, checker.InitialOf(p))
 }
+
+func TestFaultBeforeALoneReadIsNotBetweenOperations(t *testing.T) {
+	ops := checkertest.Draw(`
+write 1     |-|
+read = 2            |-|`)
+	for i := range ops {
+		ops[i].Invoke, ops[i].Complete = 10*i, 10*i+1
+	}
+	h := history.History{Ops: ops, Faults: []history.Span{{Kind: "pause", Text: "pause n1", From: 3, To: 5}}}
+
+	v := consistency.StaleReads(linearizable.Of(models.Register{})).Check(t.Context(), h, checker.Limits{})
+	require.Contains(t, checker.CoreOf(v.Evidence).Sentences, "No fault was in force at that time.")
+}
