@@ -159,6 +159,10 @@ func TestLogVerdicts(t *testing.T) {
 		{"consecutive offsets", plain(`["a","b"]`), valid, ""},
 		{"consecutive offsets, one skipped", plain(`["b"]`), invalid,
 			`The append of "a" was acknowledged, but process 0's poll of key 7 on n0 skipped it and returned "b" instead.`},
+		{"consecutive offsets, polls that disagree", newScript().send(0, `"a"`, "1", acked).
+			do(0, history.Input{F: history.Poll, Key: "7", Value: "0"}, `["a"]`, acked).
+			do(1, history.Input{F: history.Poll, Key: "7", Value: "0"}, `["b"]`, acked), invalid,
+			`Process 0's poll of key 7 on n0 returned "a" at offset 0, but process 1's poll of key 7 on n1 returned "b" at offset 0.`},
 		{"one offset twice", sent().send(1, `"d"`, "10", acked).poll(0, "0", "[]"), invalid,
 			firstSend + `process 1's append of "d" on n1 got offset 10 of key 7.`},
 		{"one message twice", sent().poll(0, "31", `[[40,"a"]]`), invalid,

@@ -119,6 +119,16 @@ func (l *logHistory) preferSkip(f finding, p poll, e entry) finding {
 	if isMultiPoll(p.op) || !isAcknowledged || isReturned {
 		return f
 	}
+
+	// If the append got another offset, p only lacks the message where an earlier poll had it. Name both polls.
+	mayBeHere := func(op *history.Op) bool {
+		offset, hasOffset := parseOffset(op.Out.Value)
+		return op.Outcome == history.OK && (!hasOffset || offset == e.offset)
+	}
+	if !slices.ContainsFunc(appends, mayBeHere) {
+		f.kind = skippedMessage
+		return f
+	}
 	return finding{
 		kind: skippedMessage, culprit: p.op, others: slices.Concat(appends, l.mayHaveAppended(e.value)),
 		sentence: fmt.Sprintf("the append of %s was acknowledged, but %s skipped it and returned %s instead",
