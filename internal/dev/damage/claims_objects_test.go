@@ -103,7 +103,7 @@ var registerClauses = []clause{
 	}},
 	{"{op} needed it to be there already", func(c claim) bool { return c.last().In.Expect == c.topic }},
 	{"each request to store {v}, namely {ops}, failed or was refused", func(c claim) bool {
-		requests := begunBy(c.subject(), c.requests(c.v[0]))
+		requests := filter(begunBy(c.subject(), c.requests(c.v[0])), canIntroduce)
 		isListed := func(op history.Op) bool { return slices.Contains(c.listed(), op) && !mayHaveUpdated(op) }
 		return len(requests) == len(c.listed()) && every(requests, isListed)
 	}},
@@ -188,8 +188,11 @@ var registerClauses = []clause{
 // isDenied reports whether the last operation was to store the topic, and neither it nor any other can have done so.
 func (c claim) isDenied() bool {
 	isRequest := slices.ContainsFunc(c.requests(c.topic), func(op history.Op) bool { return op.ID == c.last().ID })
-	return isRequest && !mayHaveUpdated(c.last()) && len(begunBy(c.subject(), c.storers(c.topic))) == 0
+	return isRequest && !mayHaveUpdated(c.last()) && count(begunBy(c.subject(), c.storers(c.topic)), canIntroduce) == 0
 }
+
+// canIntroduce reports whether a request can store its value where it is not yet. A compare-and-set from v to v cannot.
+func canIntroduce(op history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value }
 
 func isRefusedWith(op history.Op, found history.Value) bool {
 	return op.In.F == history.CAS && isLookup(op) && op.Out.Value == found

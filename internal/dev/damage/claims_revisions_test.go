@@ -17,7 +17,13 @@ var revisionClauses = []clause{
 	{" had shown that the store had reached revision {n}", func(c claim) bool {
 		// An answer without a revision shows one by what it finds, such as that a delete has taken effect.
 		isKnown := func(op history.Op) bool { return slices.Contains(revisionsOf(op), c.n[0]) }
-		return showsRevision(c) || isLookup(c.last()) && slices.ContainsFunc(c.Ops, isKnown)
+
+		// If nobody knows the revision of that delete, it is still later than that of the write which it removed.
+		isRemoved := func(op history.Op) bool {
+			isEarlierWrite := op.In.Key == c.last().In.Key && op.Changed() && op.In.Value != history.Absent && inRealTime(op, c.last())
+			return isEarlierWrite && int64(op.Out.Revision) == c.n[0]-1 && sees(c.last(), history.Absent)
+		}
+		return showsRevision(c) || isLookup(c.last()) && (slices.ContainsFunc(c.Ops, isKnown) || slices.ContainsFunc(c.Ops, isRemoved))
 	}},
 	{", of revision {n}", showsRevision},
 	{" at revision {n}<,|>", func(c claim) bool {

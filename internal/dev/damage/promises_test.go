@@ -74,7 +74,7 @@ func (r run) isJudged() bool {
 // judgesRevisions reports whether the revisions in the answers are part of the workload's property.
 func (r run) judgesRevisions() bool {
 	hasRevisions := r.workload.Name == "versioned-register" || r.workload.Name == "watch"
-	return hasRevisions && r.test.Promised != "eventual"
+	return hasRevisions && (r.isFile || r.test.Promised != "eventual") // a file is checked without the promise
 }
 
 // crash is the function of an operation that stands for a kill of all nodes.
