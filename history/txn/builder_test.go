@@ -90,7 +90,7 @@ func TestRepeatedValueHasSeveralWriters(t *testing.T) {
 func TestListReadFlaws(t *testing.T) {
 	append1, append2 := newEvent(t, "0", "ok", `[["append","x",1]]`), newEvent(t, "0", "ok", `[["append","x",2]]`)
 	flaws := func(events ...txn.Event) []txn.Flaw { return build(t, events...).Flaws }
-	require.Equal(t, []txn.Flaw{{Kind: txn.Incompatible, Op: 3, Other: 2, Element: 1, Instead: 0}},
+	require.Equal(t, []txn.Flaw{{Kind: txn.Incompatible, Op: 3, Other: 2, Element: 1, Instead: 0, Rest: "[2,1]"}},
 		flaws(append1, append2, newEvent(t, "1", "ok", `[["r","x",[1,2]]]`), newEvent(t, "1", "ok", `[["r","x",[2,1]]]`)))
 	require.Equal(t, []txn.Flaw{{Kind: txn.Duplicate, Op: 1, Other: -1, Element: 0, Instead: -1}},
 		flaws(append1, newEvent(t, "1", "ok", `[["r","x",[1,1]]]`)))
