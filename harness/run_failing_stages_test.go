@@ -170,7 +170,11 @@ const (
 )
 
 func TestNoFailingStageOfAFaultMakesACorrectStoreInvalid(t *testing.T) {
-	for _, kind := range nemesis.Kinds() {
+	for i, kind := range nemesis.Kinds() {
+		if testing.Short() && i%3 != 0 {
+			continue
+		}
+
 		for name, m := range mishaps {
 			t.Run(fmt.Sprintf("%s/%s", kind.Name(), name), func(t *testing.T) {
 				t.Parallel()

@@ -40,7 +40,7 @@ func TestRunIsDeterministic(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	seeds := uint64(200)
 	if testing.Short() {
-		seeds = 50
+		seeds = 15
 	}
 	for seed := range seeds {
 		p := planOf(t, seed, "swarm")

@@ -106,8 +106,15 @@ func TestVerdictsOnDamagedAnswersFollowTheSpecification(t *testing.T) {
 		require.LessOrEqual(t, judged.verdicts[checker.Unknown], max(10, judged.total/100))
 	})
 
-	for _, w := range workloads.All() {
-		for name, promise := range promisesFor(t, w) {
+	for i, w := range workloads.All() {
+		promises := promisesFor(t, w)
+		for j, name := range slices.Sorted(maps.Keys(promises)) {
+			// Each workload gets another quarter of the promises.
+			if testing.Short() && (i+j)%4 != 0 {
+				continue
+			}
+
+			promise := promises[name]
 			t.Run(w.Name+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				counts := unjudged

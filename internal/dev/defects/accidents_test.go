@@ -45,13 +45,13 @@ var accidents = []accident{
 }
 
 func TestAccidents(t *testing.T) {
-	for _, a := range accidents {
+	for i, a := range accidents {
 		columns := promises[:1]
 		if a.judgesAnswers {
 			columns = promises[:6] // of consistency
 		}
-		for i, w := range workloads.All() {
-			for _, p := range sample(columns, i) {
+		for j, w := range workloads.All() {
+			for _, p := range sample(columns, i+j) {
 				t.Run(a.name+"/"+w.Name+"/"+p.name, func(t *testing.T) {
 					t.Parallel()
 					got := a.run(t, p.test, w).Checks

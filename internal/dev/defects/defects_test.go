@@ -182,13 +182,17 @@ func cellsOf(t *testing.T, d Defect, w workloads.Workload) (cells []cell) {
 	return cells
 }
 
-// sample returns all columns of a row. Under -short it returns only the nth, counting round and round. With another
-// n for each row, every defect still meets every workload, and every promise of consistency and of durability.
+// sample returns all columns of the nth row of a table. Under -short, only every third row gets one column, and each
+// such row gets the next.
 func sample[T any](columns []T, n int) []T {
-	if !testing.Short() {
+	switch {
+	case !testing.Short():
 		return columns
+	case n%3 != 0:
+		return nil
+	default:
+		return []T{columns[n/3%len(columns)]}
 	}
-	return []T{columns[n%len(columns)]}
 }
 
 func TestEveryPromiseHasAColumn(t *testing.T) {

@@ -27,7 +27,7 @@ func TestFinalPollsCoverEveryPage(t *testing.T) {
 		"shifted":   func(log []history.Value) []history.Value { return slices.Delete(log, intact, intact+1) },
 		"zeroed":    func(log []history.Value) []history.Value { return slices.Replace(log, intact, intact+1, "0") },
 	} {
-		for _, p := range promises {
+		for _, p := range sample(promises, 0) {
 			t.Run(name+"/"+p.name, func(t *testing.T) {
 				t.Parallel()
 				s := NewStore(None)
