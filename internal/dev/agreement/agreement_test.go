@@ -157,18 +157,15 @@ func requireShortVerdict(t *testing.T, code int, out string) {
 	t.Log(out[start:])
 	lines := 0
 	for line := range strings.SplitSeq(out[start:], "\n") {
-		if linkLabel.MatchString(line) {
+		switch {
+		case strings.HasPrefix(line, "Warning: "), strings.HasPrefix(line, "Not tested: "): // on top of the limit
+		case linkLabel.MatchString(line):
 			lines++
-		} else if !strings.HasPrefix(line, "Warning: ") {
+		default:
 			lines += (len([]rune(line)) + 99) / 100
 		}
 	}
-
-	linesMax := []int{5, 12, 12}[code]
-	if strings.Contains(out[start:], "\nNot tested: ") {
-		linesMax++
-	}
-	require.LessOrEqual(t, lines, linesMax, out)
+	require.LessOrEqual(t, lines, []int{5, 12, 12}[code], out)
 }
 
 // TestStore is the user's test in the column "storetest". It is a process of its own, so that it can fail.
