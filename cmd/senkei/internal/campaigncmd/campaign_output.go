@@ -47,7 +47,7 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 func addCampaignTotals(v *verdict.Text, s campaign.Summary) {
 	v.Add(verdict.RankFigure, "%s, %s succeeded; %v of processor time; digest %016x",
 		textfmt.Count(s.Operations, "operation"), textfmt.Number(s.OK), s.CPU.Round(time.Millisecond), s.Digest)
-	v.Add(verdict.RankVerbose, "Faults: %s", verdict.FormatFaultCounts(s.Faults))
+	v.Add(verdict.RankVerbose, "Faults: %s", textfmt.FaultCounts(s.Faults))
 	if s.Canary != campaign.NoCanary {
 		v.Add(verdict.RankFigure, "Canary: %s", s.Canary)
 	}

@@ -184,7 +184,7 @@ func (f *Flags) addTotals(v *verdict.Text, t *sweep.Totals) {
 	if t.Counts.GivenUp > 0 {
 		impossible = fmt.Sprintf("; %d could not be injected", t.Counts.GivenUp)
 	}
-	v.Add(verdict.RankVerbose, "Faults: %s%s", verdict.FormatFaultCounts(t.Counts.Faults), impossible)
+	v.Add(verdict.RankVerbose, "Faults: %s%s", textfmt.FaultCounts(t.Counts.Faults), impossible)
 }
 
 // formatDesignOnly counts the failures that broke only a design rule. The result is a suffix for the total number of

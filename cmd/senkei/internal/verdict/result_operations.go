@@ -121,7 +121,7 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 		importance = RankProof
 	}
 	if len(c.Faults) > 0 {
-		v.Add(importance, "Faults: %s%s", FormatFaultCounts(c.Faults), describeEvents(c.Result))
+		v.Add(importance, "Faults: %s%s", textfmt.FaultCounts(c.Faults), describeEvents(c.Result))
 	}
 
 	if count := report.CountSituations(c.Situations); count != "" {
@@ -211,7 +211,7 @@ func (v *Text) addAvailability(r harness.Result) {
 			}
 		}
 		if len(hits) > 0 {
-			v.Add(RankVerbose, "  Faults that hit %s: %s", role.text, FormatFaultCounts(hits))
+			v.Add(RankVerbose, "  Faults that hit %s: %s", role.text, textfmt.FaultCounts(hits))
 		}
 	}
 }
@@ -281,9 +281,6 @@ func describeEvents(r harness.Result) string {
 	}
 	return text
 }
-
-// FormatFaultCounts lists how often each kind of fault happened.
-func FormatFaultCounts(counts map[string]int) string { return textfmt.FaultCounts(counts) }
 
 // listedOperationsMax limits how many operations are listed for one violation.
 const listedOperationsMax = 10

@@ -108,7 +108,7 @@ func (v *Text) addExample(e ExampleRun) {
 		if r.Facts != nil && len(r.Facts.Deaths) > 0 { // the line with which a node died matters more
 			importance = RankFact
 		}
-		v.Add(importance, "  Faults of this run: %s.", FormatFaultCounts(r.Faults))
+		v.Add(importance, "  Faults of this run: %s.", textfmt.FaultCounts(r.Faults))
 	}
 	if r.Verdict != "" {
 		v.AddRemedy(r)
