@@ -146,6 +146,23 @@ func TestEachKindOfViolationIsReportedOnce(t *testing.T) {
 	require.Equal(t, []checker.Kind{watchEarly, watchSkipped}, []checker.Kind{v.Parts[0].Kind, v.Parts[1].Kind})
 }
 
+func TestAnOldEventHidesNoGapAndMakesNone(t *testing.T) {
+	for _, c := range []struct {
+		watch history.Op
+		want  []checker.Kind
+	}{
+		{follow(1, `[[2,"k1",1],[4,"k1",null],[2,"k1",1],[6,"k2",2]]`), []checker.Kind{watchWentBack}},
+		{follow(4, `[[2,"k1",1],[6,"k2",2]]`), []checker.Kind{watchEarly}},
+		{follow(1, `[[2,"k1",1],[4,"k1",null],[2,"k1",1],[7,"k1",3]]`), []checker.Kind{watchWentBack, watchSkipped}},
+	} {
+		var got []checker.Kind
+		for _, part := range (Log{}).Scan(inTurn(put("k1", "3", 7), c.watch).ByKey(), nil).Parts {
+			got = append(got, part.Kind)
+		}
+		require.Equal(t, c.want, got, c.watch.Out.Value)
+	}
+}
+
 func TestOnlyConcurrentChangesOfDifferentKeysShareARevision(t *testing.T) {
 	inSequence, ofOneKey := inTurn(put("k3", "3", 6)), inTurn(put("k2", "3", 6))
 	overlap(ofOneKey, 2)

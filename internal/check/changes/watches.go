@@ -112,10 +112,15 @@ func (s *scan) checkWatch(op *history.Op, at position) position {
 			s.report(ProgressEarly, op, nil, "%s, but it had already announced progress to revision %d", e, announced)
 		}
 
-		if e.Revision != at.revision {
+		// An old event leaves the position as it is. Otherwise the changes that the watch has delivered since, or never
+		// asked for, would seem to be skipped.
+		if e.Revision > at.revision {
 			at = position{revision: e.Revision}
 		}
-		at.events = append(at.events, e.Change)
+		if e.Revision == at.revision {
+			at.events = append(at.events, e.Change)
+		}
+
 		if s.isUsed(e.Key) {
 			s.delivered = true
 		} else {
