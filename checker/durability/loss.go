@@ -439,12 +439,17 @@ func (l *lossFinder) describeConflict(core *checker.Core) []string {
 		"No order of the operations includes all acknowledged writes of %s.", history.ShowKey(l.key)))
 
 	// The conflict was complete when core.Culprit ended, so the loss lies between it and the first of the writes.
+	// "Between" means nothing to the reader unless that write is shown.
 	first := core.Culprit
-	for _, op := range core.Ops {
+	for _, op := range violation.Shown(core).Ops {
 		if op.Changed() && op.Invoke < first.Invoke {
 			first = op
 		}
 	}
+	if first.ID == core.Culprit.ID {
+		return sentences
+	}
+
 	g := gap{write: first, seen: first, missed: core.Culprit}
 	return append(sentences, g.describeCauses(l.history, l.Nodes, core.Culprit)...)
 }
