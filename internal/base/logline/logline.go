@@ -90,6 +90,9 @@ func continuesPanic(lines []string, i int) bool {
 func QuoteFatal(lastLines func(count int) string) (clause, start string) {
 	lines := strings.Split(lastLines(TailLines), "\n")
 	index, text := Fatal(lines)
+	if len(lines) == 1 && text == "" {
+		return "its log is empty", ""
+	}
 	if index == len(lines)-1 {
 		return "its last line: " + text, Start(text)
 	}

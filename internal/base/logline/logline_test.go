@@ -35,3 +35,9 @@ func TestQuotedUndoesQuoteFatal(t *testing.T) {
 		require.Equal(t, start, Quoted("n1 exited; "+clause))
 	}
 }
+
+func TestAnEmptyLogIsNotQuoted(t *testing.T) {
+	clause, start := QuoteFatal(func(int) string { return "" })
+	require.Equal(t, "its log is empty", clause)
+	require.Empty(t, start)
+}
