@@ -66,9 +66,12 @@ func (p *RunProgress) Show(s harness.Snapshot) {
 		p.rate = float64(s.Counts.Total()-p.last.Counts.Total()) / gone.Seconds()
 		p.last = s
 	}
+
+	// A log cannot erase a line. So it gets none once the clients have stopped, because the verdict follows with the
+	// final counts.
 	if p.Width > 0 {
 		p.Redraw(p.text(s))
-	} else if s.Elapsed >= p.nextAt {
+	} else if s.Elapsed >= p.nextAt && s.Elapsed < p.planned {
 		p.nextAt = s.Elapsed + logInterval
 		p.Redraw(p.text(s))
 	}
@@ -128,9 +131,13 @@ func (p *RunProgress) text(s harness.Snapshot) string {
 	return text
 }
 
-// describeTime returns the time that the clients have left. The phases after that have no fixed length.
+// describeTime returns the time that the clients have left. The phases after that have no fixed length. In a log, the
+// line outlives its moment, so it gets the elapsed time instead, like the line of a fault.
 func (p *RunProgress) describeTime(elapsed time.Duration) string {
-	if elapsed >= p.planned {
+	switch {
+	case p.Width == 0:
+		return fmt.Sprintf("%.1f s", elapsed.Seconds())
+	case elapsed >= p.planned:
 		return "ending"
 	}
 	return textfmt.TimeLeft(p.planned - elapsed)

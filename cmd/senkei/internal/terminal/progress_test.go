@@ -45,6 +45,14 @@ func TestProgressReportsEachWaitOnce(t *testing.T) {
 	golden.Equal(t, "said/"+t.Name(), out.String())
 }
 
+func TestALogGetsNoStatusAfterTheClientsHaveStopped(t *testing.T) {
+	var out bytes.Buffer
+	m := NewRunProgress(&out, time.Minute)
+	m.Show(harness.Snapshot{Phase: "driving", Elapsed: 56 * time.Second})
+	m.Show(harness.Snapshot{Phase: "healing", Elapsed: 62 * time.Second})
+	require.Equal(t, "    56.0 s  driving  0 ok  0 failed  0 unknown  0/s  no fault\n", out.String())
+}
+
 func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
 	m := &RunProgress{StatusLine: &StatusLine{Width: 60}, planned: time.Minute}
 	s := harness.Snapshot{
