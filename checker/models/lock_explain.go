@@ -155,6 +155,11 @@ func explainTokens(kind string, essential []history.Op) *narrative {
 		}
 		return nil
 	}
+	if len(essential) == 3 && known && releasesEndedHold(essential[0], essential[1], last) {
+		did := map[history.Func]string{history.Acquire: "acquired", history.Release: "released"}[essential[1].In.F]
+		return tell(fmt.Sprintf("%s released %s with token %d, which was out of date: %s had %s it since that token was given",
+			clientName(last), lock, late, clientName(essential[1]), did))
+	}
 	early, knownToo := token(essential[0])
 	if len(essential) > 2 || !known || !knownToo {
 		return explainSmallToken(lock, essential)
@@ -186,6 +191,13 @@ func explainTokens(kind string, essential []history.Op) *narrative {
 	default:
 		return explainSmallToken(lock, essential)
 	}
+}
+
+// releasesEndedHold reports whether release names the token that acquire got, although another acquire or release came
+// between the two.
+func releasesEndedHold(acquire, between, release history.Op) bool {
+	isPair := acquire.In.F == history.Acquire && release.In.F == history.Release && acquire.Out.Value == release.In.Value
+	return isPair && precedes(acquire, between) && precedes(between, release)
 }
 
 // explainSmallToken describes an acquire whose token is too small for the number of acquires before it. Tokens

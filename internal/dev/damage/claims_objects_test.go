@@ -465,6 +465,12 @@ var lockClauses = []clause{
 	{", which was out of date: {who} had <got|released it with> token {n} before", func(c claim) bool {
 		return inRealTime(c.last(), c.subject()) && tokenOf(c.last()) == c.n[0] && c.n[0] > tokenOf(c.subject())
 	}},
+	{", which was out of date: {who} had <acquired|released> it since that token was given", func(c claim) bool {
+		gaveToken := func(op history.Op) bool {
+			return hasAcquired(op) && tokenOf(op) == tokenOf(c.subject()) && inRealTime(op, c.last())
+		}
+		return succeeded(c.last()) && inRealTime(c.last(), c.subject()) && slices.ContainsFunc(c.onKey(), gaveToken)
+	}},
 	{"<lock|lease> {k} gave {who} token {n}", func(c claim) bool {
 		return hasAcquired(c.last()) && tokenOf(c.last()) == c.n[0]
 	}},
