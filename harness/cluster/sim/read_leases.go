@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster/sim/internal/rulebook"
+	"senkei/internal/base/textfmt"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -45,8 +46,8 @@ func (r *referenceIncarnation) checkReadLease(now time.Duration, inputs []input,
 	challenges := (voted && s.status.Term > grant.term) || asksForPreVotes(r.effects)
 	if grant.leader != raft.None && challenges {
 		w.warn(readLeaseRuleKey, s.id, fmt.Sprintf(
-			"%s took part in an election %v after a heartbeat of %s, whose lease relies on a wait of %v",
-			s.id, elapsed, grant.leader, timeout))
+			"%s took part in an election %s after a heartbeat of %s, whose lease relies on a wait of %s",
+			s.id, textfmt.Duration(elapsed), grant.leader, textfmt.Duration(timeout)))
 	}
 
 	for i := range inputs {

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 
+	"senkei/node/raft"
 	"senkei/node/replica"
 	"senkei/node/storage"
 	"senkei/node/storage/memory"
@@ -41,6 +42,12 @@ func (s *referenceStorage) write(writes []any, durable func(uint64)) error {
 // Persist stores a group of writes that share one sync. It fails if the group holds more than s.groupBytes of
 // entry data, unless all that data is in a single write, which cannot be split.
 func (s *referenceStorage) Persist(group []replica.Persist) error {
+	if len(group) > 0 && group[0].Install != nil { // an installation always begins a group
+		if err := s.checkChunks(group[0].Install.Meta); err != nil {
+			return err
+		}
+	}
+
 	bytes := 0
 	for _, p := range group {
 		before := bytes
@@ -52,6 +59,17 @@ func (s *referenceStorage) Persist(group []replica.Persist) error {
 		}
 	}
 	return s.Store.Persist(group)
+}
+
+// checkChunks fails if the chunks of another snapshot have replaced those of the one to install. The store would refuse
+// too, but without naming the other snapshot.
+func (s *referenceStorage) checkChunks(install raft.SnapshotMeta) error {
+	staged := s.Extent().Staging
+	if staged == nil || staged.Meta.Index == install.Index {
+		return nil
+	}
+	return fmt.Errorf("it tried to install the snapshot of entry %d when the disk held the chunks of another snapshot, "+
+		"of entry %d, instead", install.Index, staged.Meta.Index)
 }
 
 func (s *referenceStorage) unsynced() int      { return s.Unsynced() }

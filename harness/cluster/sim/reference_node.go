@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
@@ -53,7 +54,7 @@ func (p *referenceProgram) start(s *server, now time.Duration) (incarnation, err
 	found, err := disk.Load()
 	if err != nil {
 		w.trace.recordMoment(w.now, s, "note", fmt.Sprintf("refuses to start: %v", err))
-		return nil, err
+		return nil, fmt.Errorf("on its disk, %w", errors.Unwrap(err)) // err calls the simulated disk "memory"
 	}
 	cfg := w.opts.Replica
 	cfg.ID = s.id

@@ -216,7 +216,11 @@ func (p *referenceProgram) describeDivergence(core []history.NodeID) string {
 		case got.StateHash != want.StateHash:
 			return fmt.Sprintf("%s and the leader %s hold different states at %d", s.id, want.ID, want.Applied)
 		case got.Open > 0:
-			return fmt.Sprintf("%s has %s open", s.id, textfmt.Count(got.Open, "request"))
+			text := fmt.Sprintf("%s has %s open", s.id, textfmt.Count(got.Open, "request"))
+			if to := s.process.(*referenceIncarnation).view.Transferring; to != raft.None {
+				text += fmt.Sprintf(", and is still handing its leadership over to %s", to)
+			}
+			return text
 		}
 	}
 	return ""

@@ -129,6 +129,13 @@ var violations = []struct {
 		s.n1.status.Commit = 4
 		s.n1.step(replica.Apply{Change: change})
 	}},
+	{"a server skips a command", "I5", func(s *scriptedCluster) {
+		s.n1.write(put(2).at(4, 2))
+		s.n2.write(put(2).at(4, 2))
+		_, change := s.n1.store.Apply(4, nil)
+		s.n1.status.Commit = 4
+		s.n1.step(replica.Apply{Change: change})
+	}},
 	{"a restart finds another state", "I5", func(s *scriptedCluster) {
 		s.n2.disk.State.Items["k"] = kv.Item{Value: "w", Revision: 3}
 		s.n2.restart()

@@ -1,8 +1,6 @@
 package invariants
 
 import (
-	"fmt"
-
 	"senkei/harness/cluster/sim/internal/rulebook"
 	"senkei/node/kv"
 	"senkei/node/kv/oracle"
@@ -39,8 +37,9 @@ type chain struct {
 
 type committedEntry struct {
 	entry
-	state uint64            // hash of the state after this entry is applied
-	write *committedCommand // set if the command has a session
+	state  uint64            // hash of the state after this entry is applied
+	write  *committedCommand // set if the command has a session
+	remark string            // see describeOutcome
 }
 
 func newChain(founding *raft.Entry, b limits.Bounds) chain {
@@ -105,6 +104,7 @@ func (l *Ledger) extendChain(sv *server, index uint64, e entry) {
 		if command.Op == kv.Expire && result.Found {
 			l.chain.expired = index
 		}
+		c.remark = describeOutcome(command, &result, effective)
 		c.write = l.writes.recordCommit(index, command, e.hash, result, effective)
 		l.consumeSubmission(sv, command, e.hash)
 		if effective && command.Client != "" {
@@ -115,44 +115,14 @@ func (l *Ledger) extendChain(sv *server, index uint64, e entry) {
 }
 
 // checkState checks that a server's state is the one that results from the committed entries, up to the
-// server's applied index. The two states are compared by hash.
-func (l *Ledger) checkState(sv *server, s *replica.Status) {
+// server's applied index. The two states are compared by hash. The step's effects only serve to describe a difference.
+func (l *Ledger) checkState(sv *server, s *replica.Status, effects []replica.Effect) {
 	l.checkApplied(sv, s)
 	if state := l.chain.entries[s.Applied].state; s.StateHash != state {
 		broken := equalStates
 		if s.Applied == sv.log.base { // the state is exactly the snapshot's
 			broken = snapshotContent
 		}
-		l.fail(broken, sv, "%s has a wrong state after %s: its keys, leases or client sessions differ from "+
-			"the result of the log up to entry %d", sv.id, l.describeStateChange(sv), s.Applied)
+		l.fail(broken, sv, "%s %s", sv.id, l.describeWrongState(sv, effects))
 	}
-}
-
-// describeStateChange says where a server's state has come from since it was last checked, as in "it installed a snapshot".
-func (l *Ledger) describeStateChange(sv *server) string {
-	switch {
-	case sv.hasInstalled:
-		return "it installed a snapshot"
-	case sv.hasRestarted:
-		return "it restarted from its disk"
-	case sv.firstApplied > sv.applied:
-		return "a step in which it applied nothing"
-	case sv.firstApplied < sv.applied:
-		return fmt.Sprintf("it applied entries %d to %d", sv.firstApplied, sv.applied)
-	}
-
-	text := fmt.Sprintf("it applied entry %d", sv.applied)
-	content := l.seen.find(sv.applied, l.chain.entries[sv.applied].term)
-	if command, err := kv.Decode(content.Data); err == nil && content.Kind == raft.Command {
-		text += " (" + describeCommand(&command) + ")"
-	}
-	return text
-}
-
-// describeCommand names a command in a few words, such as `put of key "k"`.
-func describeCommand(c *kv.Command) string {
-	if c.Op == kv.Transact {
-		return "transaction"
-	}
-	return fmt.Sprintf("%s of key %q", c.Op, c.Key)
 }

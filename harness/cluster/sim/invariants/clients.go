@@ -200,8 +200,12 @@ func (l *Ledger) checkRead(sv *server, read *replica.Read, floor uint64, result 
 		l.floor = max(l.floor, sv.applied)
 	}
 	if want := l.chain.store.Read(read.Query, sv.applied); !sameResult(&want, result) {
-		l.fail(trueReplies, sv, "%s gave a wrong answer to a read: the read of %s got %s instead of %s, the state at entry %d",
-			sv.id, formatFields(read.Query), formatFields(*result), formatFields(want), sv.applied)
+		mistake := "gave a wrong answer to a read"
+		if want.More && !result.More && slices.Equal(want.Items, result.Items) {
+			mistake = "cut a range read short without saying that more keys follow"
+		}
+		l.fail(trueReplies, sv, "%s %s: the read of %s got %s instead of %s, the state at entry %d",
+			sv.id, mistake, formatFields(read.Query), formatFields(*result), formatFields(want), sv.applied)
 	}
 }
 
@@ -263,7 +267,7 @@ func (l *Ledger) checkChange(sv *server, r *replica.Reply) {
 			return
 		}
 	}
-	l.fail(trueReplies, sv, "%s confirmed a change of the members to (%v), which was never committed",
+	l.fail(trueReplies, sv, "%s answered a change of the members with the configuration (%v), which was never committed",
 		sv.id, r.Configuration)
 }
 
@@ -284,8 +288,11 @@ func (l *Ledger) checkWrite(sv *server, c *kv.Command, result *kv.Result) {
 		l.fail(trueReplies, sv,
 			"%s confirmed command %d of client %q, but a different command was committed under that number",
 			sv.id, c.Seq, c.Client)
-	case len(w.effects) == 0 || w.applied == 0:
+	case len(w.effects) == 0:
 		l.fail(trueReplies, sv, "%s confirmed command %d of client %q, which had no effect", sv.id, c.Seq, c.Client)
+	case w.applied == 0:
+		l.fail(trueReplies, sv, "%s answered command %d of client %q, but did not record it in the client's session: "+
+			"the result was %s", sv.id, c.Seq, c.Client, formatFields(*result))
 	default:
 		l.checkResult(sv, c, w, result)
 	}
@@ -332,6 +339,10 @@ func (l *Ledger) checkSessionlessWrite(sv *server, c *kv.Command, result *kv.Res
 			l.writes.sessionless[key] = append(fitting[:i], fitting[i+1:]...)
 			return
 		}
+	}
+	if len(fitting) == 0 {
+		l.fail(trueReplies, sv, "%s acknowledged a client's %s, although no entry for it was committed: the result was %s",
+			sv.id, describeCommand(c), formatFields(*result))
 	}
 	l.fail(trueReplies, sv, "%s acknowledged a client's %s with a result that no committed entry explains: the result was %s",
 		sv.id, describeCommand(c), formatFields(*result))

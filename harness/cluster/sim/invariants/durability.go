@@ -79,7 +79,7 @@ func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
 		return
 	}
 	if hard := sv.disk.DurableHard(); hard.Term < m.Term {
-		l.fail(durableBeforeSent, sv, "%s sent a message (%s) in term %d before writing that term to disk",
+		l.fail(durableBeforeSent, sv, "%s sent a message (%s) in term %d before that term was synced to disk",
 			sv.id, m.Type, m.Term)
 	}
 	sv.promised.durable = m.Term
@@ -104,9 +104,9 @@ func (l *Ledger) checkImpliedVote(sv *server, m *raft.Message, vote raft.ID) {
 	otherVote := hard.Term == m.Term && hard.Vote != vote
 	if hard.Term < m.Term || otherVote {
 		if m.Type != raft.Vote && m.Type != raft.VoteReply {
-			l.fail(durableBeforeSent, sv, "%s led term %d before writing its vote for itself to disk", sv.id, m.Term)
+			l.fail(durableBeforeSent, sv, "%s led term %d before its vote for itself was synced to disk", sv.id, m.Term)
 		}
-		l.fail(durableBeforeSent, sv, "%s sent its term %d vote for %s before writing it to disk", sv.id, m.Term, vote)
+		l.fail(durableBeforeSent, sv, "%s sent its term %d vote for %s before it was synced to disk", sv.id, m.Term, vote)
 	}
 }
 
@@ -131,7 +131,7 @@ func (l *Ledger) checkAck(sv *server, m *raft.Message) {
 	}
 	switch {
 	case !durable:
-		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d in term %d before writing it to disk",
+		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d in term %d before it was synced to disk",
 			sv.id, match, m.Term)
 	case held && term != want:
 		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d of term %d while its disk still had one of term %d",

@@ -242,7 +242,7 @@ func (l *Ledger) SteppedWithLog(id raft.ID, effects []replica.Effect, s replica.
 		if more {
 			l.checkCommittedEffects(sv, effects)
 		}
-		l.checkState(sv, &s)
+		l.checkState(sv, &s, effects)
 		l.checkGrowth(sv, &s)
 		watchMayBeDue := sv.applied >= sv.firstApplied || sv.newWatch
 		if sv.hasWatch && watchMayBeDue {

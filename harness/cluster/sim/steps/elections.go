@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/internal/base/textfmt"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -99,14 +100,20 @@ func (j *Judge) checkElections() {
 	case o.inDoubt:
 		j.step.batched = true // make the later checks allow for the uncertainty
 		j.updateTally()
+	case a.electionState() != o.electionState && o.rule == ruleLeaderStickiness && in.Message != nil:
+		j.fail(o.rule, "heeded the candidate %s, although it had to assume that a leader was alive: it became %s instead of %s",
+			in.Message.From, a.electionState(), o.electionState)
 	case a.electionState() != o.electionState:
 		j.fail(o.rule, "reacted wrongly to %s: it became %s instead of %s", j.describeInput(), a.electionState(), o.electionState)
 	case a.Role == raft.Leader:
 	case o.resetsTimer:
 		j.checkNewWait()
-	case a.Wait != wait:
-		j.fail(ruleElectionTimers, "has a wrong election timer after %s: it has %v left instead of %v",
+	case a.Wait > wait:
+		j.fail(ruleElectionTimers, "put off its election timeout for no reason: after %s, it has %v left instead of %v",
 			j.describeInput(), a.Wait, wait)
+	case a.Wait < wait:
+		j.fail(ruleElectionTimers, "counted too much time towards its election timeout: after %s, it has %v left instead of %v. "+
+			"Only ticks count, and each for at most a heartbeat interval, even after a pause", j.describeInput(), a.Wait, wait)
 	}
 }
 
@@ -131,8 +138,12 @@ func (j *Judge) describeInput() string {
 func (j *Judge) checkNewWait() {
 	v, wait, timeout := &j.voter, j.after.Wait, j.cfg.ElectionTimeout
 	if wait < timeout || wait >= 2*timeout {
-		j.fail(ruleElectionTimers, "did not reset its election timer correctly: it has %v left instead of %v to %v",
-			wait, timeout, 2*timeout)
+		cause := "its start"
+		if len(j.inputs) > 0 {
+			cause = j.describeInput()
+		}
+		j.fail(ruleElectionTimers, "did not reset its election timer correctly: after %s, it has %s left instead of %v to %v",
+			cause, textfmt.Duration(wait), timeout, 2*timeout)
 	}
 	if v.lastTimeouts == [2]time.Duration{wait, wait} {
 		j.fail(ruleElectionTimers, "began a wait of %v for a leader three times in a row", wait)

@@ -275,6 +275,9 @@ func (j *Judge) checkTransfer() {
 		j.fail(ruleTransfer, "did not ask %s to take over, which has its whole log", to.id)
 	case due:
 		l.transferSent, l.leaseForfeited = true, true
+	case sent != nil && to != nil && sent.To == to.id && to.match < a.LastIndex:
+		j.fail(ruleTransfer, "asked %s to take over before it had the whole log: it had acknowledged entry %d of %d",
+			to.id, to.match, a.LastIndex)
 	case sent != nil:
 		j.fail(ruleTransfer, "asked %s to take over, although no transfer was ready for that", sent.To)
 	}

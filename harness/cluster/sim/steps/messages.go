@@ -73,10 +73,12 @@ func (j *Judge) checkExpectedMessages() {
 		case !due(o):
 		case slices.ContainsFunc(j.sent, o.isCoveredBy):
 			j.owed = slices.Delete(j.owed, i, i+1)
-		case stray != nil && stray.To == o.To:
-			j.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
-		default:
+		case stray == nil || stray.To != o.To:
 			j.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
+		case o.rule == ruleLeaderStickiness && stray.Type == raft.PreVoteReply && !stray.Refused:
+			j.fail(o.rule, "granted %s a pre-vote, although it had to assume that a leader was alive", o.To)
+		default:
+			j.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
 		}
 	}
 	// If the server handled several inputs at once, the Judge could not predict its replies, so an unexpected
@@ -87,9 +89,16 @@ func (j *Judge) checkExpectedMessages() {
 	// An unexpected message is also fine if this step's input was the completion of a disk write. Suppose that an
 	// earlier step had several inputs, so that the Judge could not predict the replies. If one of those replies
 	// had to wait for this write, the server sends it only now.
-	if _, persisted := j.inputs[0].Input.(replica.Persisted); !persisted {
-		j.fail(ruleNoRedundantIO, "sent %s a message that was not due: it sent %s after %s", stray.To, describe(stray), j.describeInput())
+	if _, persisted := j.inputs[0].Input.(replica.Persisted); persisted {
+		return
 	}
+
+	mistake := "a message that was not due"
+	isEarlyReply := stray.Type == raft.AppendReply && !stray.Refused && stray.Match == 0 // see expectEarlyReply
+	if isEarlyReply && j.diskWait().most < j.cfg.HeartbeatInterval {
+		mistake = "the early reply of a follower whose disk lags, although its disk kept up"
+	}
+	j.fail(ruleNoRedundantIO, "sent %s %s: it sent %s after %s", stray.To, mistake, describe(stray), j.describeInput())
 }
 
 // sameMessage reports whether two messages agree in the fields that the rules predict. It compares their

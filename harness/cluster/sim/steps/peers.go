@@ -391,7 +391,13 @@ func (j *Judge) checkWindow(p *peer, m *raft.Message) {
 func (j *Judge) checkPeerStatus() {
 	reported := j.node.Peers()
 	if len(reported) != len(j.lead.peers) {
-		j.fail(ruleHeartbeats, "feeds %d other servers instead of %d", len(reported), len(j.lead.peers))
+		for _, p := range j.lead.peers {
+			isReported := slices.ContainsFunc(reported, func(s raft.PeerStatus) bool { return s.ID == p.id })
+			if !isReported && findMember(&j.after.Configuration, p.id) == nil {
+				j.fail(ruleHeartbeats, "stopped replicating to the removed server %s too early", p.id)
+			}
+		}
+		j.fail(ruleHeartbeats, "replicates to %d other servers instead of %d", len(reported), len(j.lead.peers))
 		return
 	}
 	for i, p := range j.lead.peers {

@@ -60,10 +60,15 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 	default:
 		return false
 	}
-	if a == nil || a.Err == nil || a.Err.Code != want {
-		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, want)
-	} else {
+
+	switch {
+	case a != nil && a.Err != nil && a.Err.Code == want:
 		j.checkDefinite(q, a.Err)
+	case q.fromOldIncarnation:
+		j.fail(ruleErrorCodes, "did not refuse %s that dates from before its restart: it may have executed that already, "+
+			"so the error %q was due", q, want)
+	default:
+		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, want)
 	}
 	return true
 }

@@ -289,7 +289,7 @@ func (j *Judge) checkSuccessTiming(q *request, a *answer) {
 	case stageTransferring:
 		must, rule = v.Leader == q.to, ruleTransfer
 		if a == nil && j.leaderChanged && v.Leader != raft.None && !must {
-			j.fail(ruleTransfer, "left %s to %s open, although %s leads", q, q.to, v.Leader)
+			j.fail(ruleTransfer, "did not answer %s to %s, although the transfer had failed: %s leads", q, q.to, v.Leader)
 		}
 	case stageConfirming:
 		if a == nil {

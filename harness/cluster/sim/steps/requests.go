@@ -54,7 +54,7 @@ type request struct {
 func (r *request) String() string {
 	name := [...]string{"write", "change of the members", "read", "watch", "transfer"}[r.kind]
 	if r.from != raft.None {
-		return fmt.Sprintf("a %s from %s", name, r.from)
+		return fmt.Sprintf("a %s forwarded by %s", name, r.from)
 	}
 	return fmt.Sprintf("a %s (request %d)", name, r.id)
 }
