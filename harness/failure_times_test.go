@@ -10,6 +10,7 @@ import (
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/check/facts"
+	"senkei/internal/harness/timeline"
 	"senkei/nemesis"
 )
 
@@ -40,6 +41,20 @@ func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {
 		require.Equal(t, 12*s-excerptLead, from, name)
 		require.Less(t, to, 20*s, name)
 	}
+}
+
+func TestTheTimelineGivesAnEndOnlyToAFaultThatLasted(t *testing.T) {
+	const s = time.Second
+	line := timeline.New(0)
+	addFaults(line, facts.Run{Faults: []history.Span{
+		{Text: "n1 is asked to hand over", Start: s, End: s}, {Text: "cut the power of n2", Start: 2 * s, End: 3 * s},
+	}}, nil)
+
+	require.Equal(t, []string{
+		"   1.000000s FAULT      n1 is asked to hand over",
+		"   2.000000s FAULT      begin: cut the power of n2",
+		"   3.000000s FAULT      end: cut the power of n2",
+	}, line.Excerpt(0, 3*s))
 }
 
 func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -43,6 +44,9 @@ func invariants(r Recorded) (checker.Property, error) {
 	}})
 }
 
+// ruleID matches the end of a title such as "election safety (I1)". The name alone tells a reader more.
+var ruleID = regexp.MustCompile(` \([ID]\d+\)$`)
+
 // explainBrokenRule returns the verdict on the rule that a simulated run broke. Its summary says what went wrong and on
 // which node. Its reason has the details, and names the rule.
 func (t Test) explainBrokenRule() checker.Verdict {
@@ -55,7 +59,7 @@ func (t Test) explainBrokenRule() checker.Verdict {
 		when = " at " + facts.Seconds(time.Duration(t.BrokenAt))
 	}
 
-	title := signature.RuleTitle(rule.Name)
+	title := ruleID.ReplaceAllString(signature.RuleTitle(rule.Name), "")
 	switch {
 	case rule.Name == signature.NoPanics:
 		v.Reason = textfmt.Sentence(fmt.Sprintf("it went down%s: %s", when, details))

@@ -19,7 +19,7 @@ func TestTheHeadlineOfABrokenRuleSaysWhatWentWrongAndWhere(t *testing.T) {
 	for _, c := range []struct{ class, text, headline, reason string }{
 		{
 			"I1 election safety", "n1 and n2 both led term 2",
-			"n1 and n2 both led term 2", "Invariant violated at 2.500 s: election safety (I1).",
+			"n1 and n2 both led term 2", "Invariant violated at 2.500 s: election safety.",
 		},
 		{
 			"liveness", "n1 and n2 did not agree: no node leads",
@@ -27,7 +27,7 @@ func TestTheHeadlineOfABrokenRuleSaysWhatWentWrongAndWhere(t *testing.T) {
 		},
 		{
 			"I13 true replies", `n1 answered "a: b" with {Code: done}`,
-			`n1 answered "a: b" with {Code: done}`, "Invariant violated at 2.500 s: true replies (I13).",
+			`n1 answered "a: b" with {Code: done}`, "Invariant violated at 2.500 s: true replies.",
 		},
 		{"panic", "n3 panicked: raft: torn", "n3 panicked", "It went down at 2.500 s: raft: torn."},
 		{"panic", "n3: raft.py ended with exit code 1", "n3 failed", "It went down at 2.500 s: raft.py ended with exit code 1."},
@@ -46,7 +46,7 @@ func TestNoDesignFindingDeniesHarmOrNamesASourceFile(t *testing.T) {
 		v := brokenBy(sim.Finding{Class: rule.Key(), Text: "n2 erred", At: time.Second}).explainBrokenRule()
 		require.Equal(t, checker.DesignDiffers, v.Kind)
 		require.Equal(t, "n2 erred", v.Summary)
-		require.Contains(t, v.Reason, rule.Name+" ("+rule.ID+")")
+		require.Contains(t, v.Reason, rule.Name+".")
 		require.NotRegexp(t, `harm|\.go`, v.Reason)
 	}
 }
@@ -54,5 +54,11 @@ func TestNoDesignFindingDeniesHarmOrNamesASourceFile(t *testing.T) {
 func TestABrokenRuleOfAnEarlierReleaseKeepsItsTime(t *testing.T) {
 	v := Test{Broken: "leader completeness (I3): n2 lacks entry 7 (at 2s)"}.explainBrokenRule()
 	require.Equal(t, "n2 lacks entry 7 (at 2s)", v.Summary)
-	require.Equal(t, "Invariant violated: leader completeness (I3).", v.Reason)
+	require.Equal(t, "Invariant violated: leader completeness.", v.Reason)
+}
+
+func TestUnderABrokenRuleTheCheckersSpeakOfTheClientsHistory(t *testing.T) {
+	o := &SecondOpinion{Keys: 1, Accepted: 1}
+	new(runJudge).summarize(o, checker.Invalid)
+	require.Equal(t, "Porcupine and Senkei's checker found no anomaly in the clients' history", o.Summary)
 }

@@ -263,7 +263,7 @@ func (j *runJudge) summarize(o *SecondOpinion, run checker.Status) {
 	case run == checker.Valid:
 		o.Summary = fmt.Sprintf("%s agree on %s", both, keys)
 	case agreed == total: // under this verdict, "agree" would suggest that they found a violation
-		o.Summary = fmt.Sprintf("%s both accept %s; the verdict comes from another check", both, keys)
+		o.Summary = both + " found no anomaly in the clients' history"
 	default:
 		o.Summary = fmt.Sprintf("%s both accept %s", both, keys)
 	}

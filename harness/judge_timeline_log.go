@@ -89,9 +89,14 @@ func addEvent(line *timeline.Timeline, at time.Duration, kind timeline.Kind, n h
 // addFaults adds the faults and their losses. Those of the lasting kinds were never healed.
 func addFaults(line *timeline.Timeline, run facts.Run, lasting []string) {
 	for _, s := range run.Faults {
+		if s.To != history.Never && s.End == s.Start { // such as an operator's request
+			addEvent(line, s.Start, timeline.Fault, "", s.Text)
+			continue
+		}
+
 		addEvent(line, s.Start, timeline.Fault, "", "begin: "+s.Text)
 		if s.To != history.Never && !slices.Contains(lasting, s.Kind) {
-			addEvent(line, s.End, timeline.Fault, "", "heal: "+s.Text)
+			addEvent(line, s.End, timeline.Fault, "", "end: "+s.Text)
 		}
 	}
 	for _, c := range run.PowerCuts {

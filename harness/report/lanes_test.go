@@ -274,6 +274,23 @@ func TestTheLanesOfASimulationReachAFailureAtOrAfterItsLastEvent(t *testing.T) {
 	}
 }
 
+func TestTheHeaderOfASimulationReachesItsFailure(t *testing.T) {
+	r := runOf(nil, answer("n1", history.OK, 1, 1))
+	r.Runtime, r.Facts = "sim", &recorded.Facts{Window: &recorded.Window{From: seconds(62), To: seconds(62)}}
+	require.Contains(t, newPage(r).Subject, fact{"", "62 s"})
+}
+
+func TestTheLaneOfTheNodeThatBrokeARuleIsMarked(t *testing.T) {
+	r := runOf([]history.Span{aimed("pause", `["n1"]`, 1, 2)}, answer("n2", history.OK, 3, 3))
+	r.Verdict, r.Trace = checker.Verdict{Status: checker.Invalid, Summary: "n2 voted twice"}, &Trace{}
+	require.NotContains(t, newPage(r).Failure.Omitted, "✕")
+
+	r.Trace.Mark("n2", seconds(3), "n2 voted twice")
+	view := newPage(r).Failure
+	require.Equal(t, []bool{false, true}, []bool{view.Lanes[0].IsFaulty, view.Lanes[1].IsFaulty})
+	require.Contains(t, rendered(t, r), ">n2 ✕</text>")
+}
+
 func TestLanesOnANarrowScreenKeepAnAxisAndTheFailure(t *testing.T) {
 	for _, at := range []float64{0.2, 7, 16, 20} {
 		r := runOf([]history.Span{aimed("pause", `["n1"]`, 0.1, 19)}, answer("n1", history.OK, 20, 20))

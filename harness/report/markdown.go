@@ -200,13 +200,14 @@ func compactJSON(path, text string) string {
 	return compact.String()
 }
 
-// faultLines lists faults with their times, one a line. Those of the lasting kinds were never healed.
+// faultLines lists faults with their times, one a line. Those of the lasting kinds have no end, and neither has one
+// that was never seen to last, such as an operator's request or an unconfirmed removal.
 func faultLines(faults []history.Span, lasting []string) string {
 	var lines []string
 	for _, s := range faults[:min(len(faults), maxSentences)] {
 		line := fmt.Sprintf("%.3f s  %s", violation.StruckAt(s).Seconds(), clipProse(s.Text, sentenceRunes))
-		if s.To != history.Never && !slices.Contains(lasting, s.Kind) {
-			line += fmt.Sprintf(", healed at %.3f s", s.End.Seconds())
+		if s.To != history.Never && s.End > s.Certain().Start && !slices.Contains(lasting, s.Kind) {
+			line += fmt.Sprintf(", until %.3f s", s.End.Seconds())
 		}
 		lines = append(lines, line)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/golden"
+	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
 
@@ -18,6 +19,15 @@ func TestBugReportContent(t *testing.T) {
 	r.Version, r.Again, r.Replayed = "v1.2", "senkei run --replay store/latest --tries 10", "The violation came back in 4 of 10 tries."
 	r.Logs = []string{"n1  became leader", "n2  ```"}
 	golden.Equal(t, "bug-report", Markdown(r))
+}
+
+func TestOnlyAFaultThatLastedHasAnEnd(t *testing.T) {
+	unconfirmed := fault("member", "remove n2", 2, 3)
+	unconfirmed.Seen, unconfirmed.SeenAt = 1, unconfirmed.End
+	faults := []history.Span{fault("operator", "n1 is asked to hand over", 1, 1), unconfirmed, fault("pause", "pause n3", 4, 5)}
+
+	require.Equal(t, "1.000 s  n1 is asked to hand over\n2.000 s  remove n2\n4.000 s  pause n3, until 5.000 s",
+		faultLines(faults, nil))
 }
 
 func TestBugReportIncludesFiles(t *testing.T) {

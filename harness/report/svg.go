@@ -144,11 +144,11 @@ func (d *drawing) events() {
 // A violation gets a ✗ beside its dot. Its text goes below the diagram, where there is more room.
 func (d *drawing) localEvent(e endpoint, dotX, dotY int) {
 	colour := familyColours[otherFamily]
-	if slices.Contains([]string{"crash", "power", "pause", "fault", "violation"}, e.Kind) {
+	if slices.Contains([]string{"crash", "power", "pause", "fault", violationMoment}, e.Kind) {
 		colour = brokenColour
 	}
 	d.printf(`<circle cx="%d" cy="%d" r="4" fill="%s"/>`, dotX, dotY, colour)
-	if e.Kind == "violation" {
+	if e.Kind == violationMoment {
 		d.text(dotX+8, dotY+3, "start", colour, "✗")
 		d.text(timeWidth, y(len(d.ends))+14, "start", colour, "✗ "+d.columns[e.row].name()+": "+clip(e.Text, 200))
 		return

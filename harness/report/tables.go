@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"senkei/history"
 	"senkei/internal/base/cmdline"
@@ -80,7 +81,7 @@ func (p *page) describeRun(r Report, sum totals) {
 		nodes[i] = string(n)
 	}
 	seed := textIf(r.Seed != 0, fmt.Sprint(r.Seed))
-	lasted := textIf(r.Duration > 0, elapsed(r.Duration))
+	lasted := textIf(r.length() > 0, elapsed(r.length()))
 	showKeys := sum.keys > 0 || sum.operations == 0
 	p.Subject = facts(nameRunes,
 		fact{"system", r.System},
@@ -114,6 +115,14 @@ func (p *page) describeRun(r Report, sum totals) {
 		},
 		fact{"Snapshots installed", textIf(r.Snapshots > 0, textfmt.Number(r.Snapshots))},
 		fact{"Membership changes", textIf(r.MembershipChanges > 0, textfmt.Number(r.MembershipChanges))})
+}
+
+// length returns how long the run lasted. A simulation goes on after the last event of its history, and may fail then.
+func (r Report) length() time.Duration {
+	if r.Runtime == simulatorRuntime && r.Facts != nil && r.Facts.Window != nil {
+		return max(r.Duration, r.Facts.Window.To)
+	}
+	return r.Duration
 }
 
 // textIf returns text if the condition is true, and "" otherwise.

@@ -29,10 +29,26 @@ type Trace struct {
 	Opening bool `json:",omitempty"`
 }
 
+// violationMoment is the kind of the event that [Trace.Mark] adds.
+const violationMoment = "violation"
+
 // Mark notes that a node broke an invariant.
 func (t *Trace) Mark(n history.NodeID, at time.Duration, text string) {
-	broken := history.TraceEvent{From: n, To: n, At: at, Kind: "violation", Text: text}
+	broken := history.TraceEvent{From: n, To: n, At: at, Kind: violationMoment, Text: text}
 	t.Moments = append(slices.Clip(t.Moments), broken)
+}
+
+// markedNode returns the node that was passed to [Trace.Mark], or "". t may be nil.
+func (t *Trace) markedNode() history.NodeID {
+	if t == nil {
+		return ""
+	}
+	for _, m := range slices.Backward(t.Moments) {
+		if m.Kind == violationMoment {
+			return m.From
+		}
+	}
+	return ""
 }
 
 // party is a sender or receiver of messages, and has one row in the diagram. A party is either a node or a

@@ -53,7 +53,7 @@ func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party 
 	// The diagram normally has the clients' rows above the nodes' rows. But if a node broke an invariant and no
 	// client is involved, the nodes matter most, so put their rows first.
 	if len(involved) == 0 && slices.ContainsFunc(t.Moments, func(m history.TraceEvent) bool {
-		return m.Kind == "violation"
+		return m.Kind == violationMoment
 	}) {
 		return append(parties, rows...)
 	}
@@ -93,7 +93,7 @@ func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []trace
 			e.family, e.involved = familyOf(event.Kind), involved.messageInvolvement(from, e.at, to, end)
 			betweenNodes := from.node != "" && to.node != ""
 			e.repeat = betweenNodes && spoke && last == s
-		case event.Kind == "violation":
+		case event.Kind == violationMoment:
 			e.to, e.involved = -1, isCulprit
 		default:
 			e.to = -1

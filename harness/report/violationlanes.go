@@ -19,6 +19,7 @@ type viewLane struct {
 	Name       string
 	Y, H       float64
 	IsInvolved bool // one of the drawn operations went to this node
+	IsFaulty   bool // this node broke a rule of the simulator
 	Stripes    []viewStripe
 	Served     string // an SVG path, with a mark wherever the node answered a client
 	Summary    string // the stripes in words, for the list that replaces the drawing
@@ -87,7 +88,7 @@ func (v *viewBuilder) drawLanes() {
 	for _, l := range lanes {
 		drawn := viewLane{
 			Name: l.ShortName, Y: v.End, H: float64(max(l.Tracks, 1))*trackHeight + servedHeight,
-			IsInvolved: v.isInvolved(l.node), Summary: summarize(l),
+			IsInvolved: v.isInvolved(l.node), IsFaulty: v.isFaulty(l.node), Summary: summarize(l),
 		}
 		for _, s := range l.Stripes {
 			drawn.Stripes = append(drawn.Stripes, v.drawStripe(l, s, drawn.Y))
@@ -108,10 +109,15 @@ func (v *viewBuilder) isInvolved(n history.NodeID) bool {
 	return n != "" && slices.ContainsFunc(v.ops, func(op history.Op) bool { return op.Node == n })
 }
 
+// isFaulty reports whether n broke a rule of the simulator. A drawing of operations is about them, and marks no node.
+func (v *viewBuilder) isFaulty(n history.NodeID) bool {
+	return n != "" && len(v.ops) == 0 && n == v.report.Trace.markedNode()
+}
+
 // selectLanes leaves out the lanes of a large cluster on which nothing happens, and then those of further bystanders.
 func (v *viewBuilder) selectLanes(lanes []lane) []lane {
 	all := len(lanes) + v.nodes.omitted
-	isBystander := func(l lane) bool { return l.node != "" && !v.isInvolved(l.node) }
+	isBystander := func(l lane) bool { return l.node != "" && !v.isInvolved(l.node) && !v.isFaulty(l.node) }
 	if len(lanes) > maxViewLanes {
 		lanes = slices.DeleteFunc(lanes, func(l lane) bool { return isBystander(l) && len(l.Stripes) == 0 })
 	}
@@ -281,6 +287,9 @@ func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers)
 	decimals := max(6-int(math.Log10(float64(step))), 0)
 	for us := (from + step - 1) / step * step; us <= end; us += step {
 		v.Ticks = append(v.Ticks, viewTick{X: v.x(eventAt(us)), Text: c.stamp(us, decimals)})
+	}
+	if slices.ContainsFunc(v.Lanes, func(l viewLane) bool { return l.IsFaulty }) {
+		v.addNote("✕: the node that failed the check.")
 	}
 	v.addNote("The lanes reach from " + c.stamp(from, 1) + " to " + c.stamp(end, 1) + ".")
 	if hasMoment {
