@@ -37,6 +37,7 @@ type Exchange struct {
 
 	response   *response // nil if none arrived, and for a client program
 	unanswered bool
+	isGarbled  bool // what arrived was no response of the request's protocol
 }
 
 // noAnswerPrefix is the prefix of Exchange.Answer when the server did not respond.
@@ -299,6 +300,7 @@ func unansweredExchange(at cluster.Node, in history.Input, r request, err error)
 		Is:      outcomeNames[cluster.OutcomeOf(err)],
 
 		unanswered: true,
+		isGarbled:  isProtocolError(err),
 	}
 }
 

@@ -80,6 +80,20 @@ func TestTrialSuspectsThePortOfSurvivorsThatItCannotReach(t *testing.T) {
 	require.Regexp(t, "NOTE: no write succeeded.*wrong port", told)
 }
 
+func TestTrialSuspectsThePortOfSurvivorsThatSpeakAnotherProtocol(t *testing.T) {
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			_, _ = io.WriteString(conn, "-ERR\r\n")
+			_ = conn.Close()
+		}
+	}))
+	defer other.Close()
+
+	_, told := runTrial(t, &fakeStore{hasN3: true, wrongPorts: true, otherAddress: other.Listener.Addr().String()}, leaderSection, "")
+	require.Regexp(t, "NOTE: no write succeeded.*malformed HTTP.*wrong port", told)
+}
+
 func TestNoRuleLeadsPastADeniedDelete(t *testing.T) {
 	const deletion = `    delete: {http: "DELETE /{{.Key}}", answers: [{status: 200, is: ok}, {status: 404, is: absent}]}` + "\n"
 	for _, rule := range []string{"", "{status: 403, is: fail}, ", "{status: 403, is: info}, "} {

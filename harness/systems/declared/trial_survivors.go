@@ -63,7 +63,7 @@ func (t *Trial) checkSurvivors(ctx context.Context, roles cluster.Roles) {
 func (t *Trial) guessSurvivorsMistake() string {
 	last := t.finalExchange()
 	wasNeverSent := last.unanswered && last.Is == outcomeNames[history.Failed]
-	if wasNeverSent && last.Node != t.lost {
+	if (wasNeverSent || last.isGarbled) && last.Node != t.lost {
 		return "the other nodes are asked on the wrong port"
 	}
 	return "the nodes' arguments make the quorum too large, as when a node is listed among its own peers"

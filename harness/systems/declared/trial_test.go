@@ -28,11 +28,12 @@ type fakeStore struct {
 	forgets       bool
 	needsAll      bool // no node serves while one is down
 	neverServes   bool
-	bypasses      bool // the nodes talk past their links
-	cannotRejoin  bool // a restart fails
-	lags          int  // after a restart, so many reads find nothing
-	exits         bool // n2 has exited
-	wrongPorts    bool // n2 and n3 have no address
+	bypasses      bool   // the nodes talk past their links
+	cannotRejoin  bool   // a restart fails
+	lags          int    // after a restart, so many reads find nothing
+	exits         bool   // n2 has exited
+	wrongPorts    bool   // n2 and n3 have otherAddress
+	otherAddress  string // by default, none
 	deniesDeletes bool
 	onlyN2        bool          // requests with the query n1 are refused
 	drops         string        // a write of this value is acknowledged, but lost
@@ -244,7 +245,7 @@ func runTrial(t *testing.T, s *fakeStore, from, to string) (wrong []string, told
 	for _, id := range s.Nodes() {
 		address := server.Listener.Addr().String()
 		if s.wrongPorts && id != "n1" {
-			address = ""
+			address = s.otherAddress
 		}
 		require.NoError(t, sys.Ready(t.Context(), cluster.Node{ID: id, Ports: cluster.Ports{"client": address}}))
 	}
