@@ -34,6 +34,8 @@ func RunRemedy(r harness.Result) string {
 		return fallbackRemedy(r.Checks)
 	case len(r.Missed) > 0: // a longer run may skip the step too
 		return "See below why the run skipped a step. If it only lacked time, run longer."
+	case r.Counts.Failed+r.Counts.Unknown > 0: // more requests may only fail in the same way
+		return "Look up the errors in the report. If they are not the cause, run longer, or with a higher --rate."
 	}
 	return "Run longer, or with a higher --rate."
 }
