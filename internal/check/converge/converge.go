@@ -216,6 +216,11 @@ func (o object) name(op *history.Op) string {
 	return op.Who() + "'s " + op.In.F.Noun() + o.of() + op.On()
 }
 
+// nameLast returns a noun phrase for one of [object.lastReads]. Other clients may have read later.
+func (o object) nameLast(read *history.Op) string {
+	return read.Who() + "'s last read" + o.of() + read.On()
+}
+
 // succeeded returns the object's successful operations of kind f, such as its reads, sorted by invocation.
 func (o object) succeeded(f history.Func) []*history.Op {
 	var ops []*history.Op

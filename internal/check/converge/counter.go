@@ -155,10 +155,10 @@ func checkLastCounterReads(o object, adds counterAdds, reads []*history.Op) find
 			return explainSum(o, adds, sums, read)
 		case result.doubt != "":
 		case read.Invoke < adds.end:
-			result.doubt = fmt.Sprintf("the last read%s%s began before the last add had ended", o.of(), read.On())
+			result.doubt = fmt.Sprintf("%s began before the last add had ended", o.nameLast(read))
 		case !isPossible:
-			result.doubt = fmt.Sprintf("the last read%s%s returned %d instead of %s, but %s",
-				o.of(), read.On(), n, describeRanges(sums), o.quiet.describeWhyInconclusive(read, history.Add))
+			result.doubt = fmt.Sprintf("%s returned %d instead of %s, but %s",
+				o.nameLast(read), n, describeRanges(sums), o.quiet.describeWhyInconclusive(read, history.Add))
 		case n != latest:
 			result.doubt = fmt.Sprintf("the last reads%s returned %d%s and %d%s, but an add of unknown outcome may "+
 				"have taken effect late", o.of(), n, read.On(), latest, last[0].On())

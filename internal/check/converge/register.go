@@ -55,7 +55,7 @@ func checkLastRegisterReads(o object, writes map[history.Value]*history.Op, end 
 			o.name(read), show(read.Out.Value), o.name(last[0]), show(last[0].Out.Value))
 		switch {
 		case read.Invoke < end:
-			result.doubt = fmt.Sprintf("the last read%s%s began before the last write had ended", o.of(), read.On())
+			result.doubt = fmt.Sprintf("%s began before the last write had ended", o.nameLast(read))
 		case read.Out.Value == last[0].Out.Value:
 		case !o.quiet.isFinal(read) || mayBeLate(read) || mayBeLate(last[0]):
 			result.doubt = differ + ", but " + o.quiet.describeWhyInconclusive(read, history.Write)

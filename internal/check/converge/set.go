@@ -149,8 +149,8 @@ func checkLastSetReads(o object, t *elementTable, reads []*history.Op) finding {
 			return f
 		}
 		if result.doubt == "" {
-			result.doubt = fmt.Sprintf("the last read%s%s lacks %s, but %s",
-				o.of(), read.On(), show(missing[0].value), o.quiet.describeWhyInconclusive(read, history.Add))
+			result.doubt = fmt.Sprintf("%s lacks the element %s, but %s",
+				o.nameLast(read), show(missing[0].value), o.quiet.describeWhyInconclusive(read, history.Add))
 		}
 	}
 	if on, found := o.findNodeWithoutRead(last); found {
