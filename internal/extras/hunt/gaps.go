@@ -89,7 +89,7 @@ func (h *Hunt) addFamilyGap() {
 		runs := max(len(missing), 1)
 		took := h.Budget() - h.TimeLeft()
 		needed := max(took, h.Budget()) + time.Duration(runs)*2*h.longestRun + reserve
-		h.tally.AddGap("the hunt has yet to play %s, and needs about --budget %.0fm for that",
+		h.tally.AddGap("the hunt has yet to play %s in full, and needs about --budget %.0fm for that",
 			unplayed, math.Ceil(needed.Minutes()))
 	}
 }

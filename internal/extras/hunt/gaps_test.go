@@ -19,7 +19,7 @@ func TestAHuntIsValidOnlyAfterEveryFamily(t *testing.T) {
 	f.Setup.Time = harness.Duration(liveBudgetMin)
 	o := f.run(t)
 	require.Equal(t, checker.Unknown, o.Status)
-	require.Regexp(t, `^played 2 of \d+ attacks .* a partition and a kill of all nodes, and needs about --budget 3m`, o.Summary)
+	require.Regexp(t, `^played 2 of \d+ attacks .* a partition and a kill of all nodes in full, and needs about --budget 3m`, o.Summary)
 
 	f = newFakeHunt(t, func(r *fakeRun) { r.sceneTime = 3 * time.Second })
 	f.Setup.Time = harness.Duration(liveBudgetMin)
