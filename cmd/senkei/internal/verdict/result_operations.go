@@ -125,7 +125,9 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 	}
 
 	if count := report.CountSituations(c.Situations); count != "" {
-		v.Add(RankVerbose, "The run saw %s that Raft has rules for.", count)
+		v.Add(RankVerbose, "The run saw %s that Raft has rules for:", count)
+	} else if len(c.Situations) > 0 {
+		v.Add(RankVerbose, "Situations that Raft has rules for:")
 	}
 	for _, s := range c.Situations {
 		v.Add(RankVerbose, "  %s: %s", s.Summary, s.Outcome())
@@ -211,7 +213,7 @@ func (v *Text) addAvailability(r harness.Result) {
 			}
 		}
 		if len(hits) > 0 {
-			v.Add(RankVerbose, "  Faults that hit %s: %s", role.text, textfmt.FaultCounts(hits))
+			v.Add(RankVerbose, "Faults that hit %s: %s", role.text, textfmt.FaultCounts(hits))
 		}
 	}
 }
