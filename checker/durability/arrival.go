@@ -31,7 +31,7 @@ func (l *lossFinder) findArrival(named history.Op, lost []history.Op) *history.O
 }
 
 // inferArrival is like [lossFinder.findArrival], for lost writes that no single read shows. It returns the operation of
-// l.Later that proves them to have survived all the same, or nil.
+// l.Later by which they may have survived all the same, or nil.
 func (l *lossFinder) inferArrival(named history.Op, lost []history.Op) *history.Op {
 	switch {
 	case l.isSum():
@@ -118,12 +118,22 @@ func mayHaveUpdated(op history.Op) bool {
 	return op.Outcome != history.Failed && !op.In.ReadOnly() && !op.Looked()
 }
 
+// isArrivalInDoubt reports whether l.arrival found another value in the register than that of write. That value may have
+// replaced the write's. But the store may as well have lost the write, and kept a concurrent or a later one.
+func (l *lossFinder) isArrivalInDoubt(write history.Op) bool {
+	return !l.isSum() && replacesValue(write) && !l.shows(*l.arrival, write)
+}
+
 // describeArrival returns a sentence about l.arrival.
 func (l *lossFinder) describeArrival(g gap) string {
 	op := *l.arrival
 	subject := fmt.Sprintf("After the final reads, a %s%s%s", op.In.F.Noun(), op.On(), g.at(op.Start))
-	if l.isSum() || replacesValue(g.write) && !l.shows(op, g.write) {
+	switch {
+	case l.isSum():
 		return fmt.Sprintf("%s agreed with it: %s.", subject, describeResult(op))
+	case l.isArrivalInDoubt(g.write):
+		return fmt.Sprintf("%s showed that they had been stale: %s.", subject, describeResult(op))
+	default:
+		return subject + " did find it."
 	}
-	return subject + " did find it."
 }

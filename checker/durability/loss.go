@@ -59,7 +59,7 @@ type lossFinder struct {
 	excusesRecent bool
 
 	unasked  []history.NodeID // the nodes that may still have the write that the explanation names
-	arrival  *history.Op      // the operation of Replicas.Later that shows the writes to have survived, or nil
+	arrival  *history.Op      // the operation of Replicas.Later that shows that the writes may have survived, or nil
 	wasFound bool             // that operation returned the writes themselves
 }
 
@@ -350,9 +350,9 @@ func (l *lossFinder) unaskedNodes(write history.Op) []history.NodeID {
 func (l *lossFinder) describeLost(g gap) []string {
 	became := "lost for good"
 	switch {
-	case l.arrival != nil:
+	case l.arrival != nil && !l.isArrivalInDoubt(g.write):
 		became = "visible too late"
-	case len(l.unasked) > 0, l.RefusesUpdates:
+	case l.arrival != nil, len(l.unasked) > 0, l.RefusesUpdates:
 		became = "missing at the end"
 	}
 	healed := describeHealing(l.history.Faults)

@@ -79,11 +79,12 @@ func TestLossAllowsForThePromise(t *testing.T) {
 	}
 }
 
-func TestAWriteIsNotLostIfALaterStateIncludesIt(t *testing.T) {
+func TestAWriteIsNotLostIfALaterStateMayIncludeIt(t *testing.T) {
 	const (
-		timedOut  = "+0 p0 write 1\n+1 p0 =\n+1 p0 write 2\n+1 p0 =\n+1 p0 write 3\n+2000 p1 read\n+1 p1 = 1\n"
-		twoAdds   = "+0 p0 add 1\n+1 p0 =\n+1 p0 add 2\n+1 p0 =\n+2000 p1 read\n+1 p1 = 1\n"
-		addOfFour = "+9000 p1 add 4\n+1 p1 =\n"
+		timedOut   = "+0 p0 write 1\n+1 p0 =\n+1 p0 write 2\n+1 p0 =\n+1 p0 write 3\n+2000 p1 read\n+1 p1 = 1\n"
+		concurrent = "+0 p0 write 1\n+1 p0 =\n+1 p2 write 3\n+1 p0 write 2\n+1 p2 =\n+1 p0 =\n+1 p1 read\n+1 p1 = 2\n+2000 p1 read\n+1 p1 = 1\n"
+		twoAdds    = "+0 p0 add 1\n+1 p0 =\n+1 p0 add 2\n+1 p0 =\n+2000 p1 read\n+1 p1 = 1\n"
+		addOfFour  = "+9000 p1 add 4\n+1 p1 =\n"
 	)
 	read := func(found string) string { return "+9000 p1 read\n+1 p1 = " + found + "\n" }
 	register, counter := linearizable.Of(models.Register{}), linearizable.Of(models.Counter{})
@@ -93,12 +94,13 @@ func TestAWriteIsNotLostIfALaterStateIncludesIt(t *testing.T) {
 		history, later string
 		want           string
 	}{
-		"the value of a later write that timed out": {register, timedOut, read("3"), "Visible too late: "},
-		"an even older state":                       {register, timedOut, read("null"), "Lost for good: "},
-		"a value of the probe":                      {register, timedOut, "+9000 p1 write 7\n+1 p1 =\n" + read("7"), "Lost for good: "},
-		"the whole sum":                             {counter, twoAdds, read("3"), "Visible too late: "},
-		"the whole sum, with a later add":           {counter, twoAdds, addOfFour + read("7"), "Visible too late: "},
-		"only the later add":                        {counter, twoAdds, addOfFour + read("5"), "Lost for good: "},
+		"the value of a later write that timed out":       {register, timedOut, read("3"), "Missing at the end: "},
+		"the value of a concurrent write that came first": {register, concurrent, read("3"), "Missing at the end: "},
+		"an even older state":                             {register, timedOut, read("null"), "Lost for good: "},
+		"a value of the probe":                            {register, timedOut, "+9000 p1 write 7\n+1 p1 =\n" + read("7"), "Lost for good: "},
+		"the whole sum":                                   {counter, twoAdds, read("3"), "Visible too late: "},
+		"the whole sum, with a later add":                 {counter, twoAdds, addOfFour + read("7"), "Visible too late: "},
+		"only the later add":                              {counter, twoAdds, addOfFour + read("5"), "Lost for good: "},
 	} {
 		replicas := durability.Replicas{Lag: time.Second, Later: parseHistory(t, c.later).Ops}
 		v := replicas.Check(t.Context(), c.property, "x", parseHistory(t, c.history), checker.Limits{})

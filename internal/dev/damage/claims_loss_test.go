@@ -15,11 +15,14 @@ var lossClauses = []clause{
 	{"lost for good: {op} was acknowledged", func(c claim) bool {
 		return c.last().Changed() && c.isLost(c.last()) && !c.hasComeBack
 	}},
+	{"missing at the end: {op} was acknowledged", func(c claim) bool { return c.last().Changed() && c.isLost(c.last()) }},
 	{"visible too late: {op} was acknowledged", func(c claim) bool { return c.last().Changed() && c.hasComeBack }},
 	{"after the final reads, a {noun} {text}", func(c claim) bool {
 		return slices.ContainsFunc(singleKeyed(c.probe.Ops), func(op history.Op) bool {
 			result, isAbout := strings.CutPrefix(" "+c.text, op.On()+" at "+stamp(op.Start))
-			isTrue := result == " did find it" || result == " agreed with it: it found "+op.Out.Value.String()
+			found := ": it found " + op.Out.Value.String()
+			isNews := result == " showed that they had been stale"+found && op.Out.Value != c.culprit().Out.Value
+			isTrue := result == " did find it" || result == " agreed with it"+found || isNews
 			return op.In.Key == c.key && op.In.F.Noun() == c.noun && isAbout && isTrue
 		})
 	}},

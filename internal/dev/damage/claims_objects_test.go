@@ -102,10 +102,11 @@ var registerClauses = []clause{
 		return c.key == c.subject().In.Key && count(begunBy(c.subject(), c.requests(c.topic)), introduces) == 0
 	}},
 	{"{op} needed it to be there already", func(c claim) bool { return c.last().In.Expect == c.topic }},
-	{"each request to store {v}, namely {ops}, failed or was refused", func(c claim) bool {
+	{"each request to store {v}, namely {ops}< and {n} more|>, failed or was refused", func(c claim) bool {
 		requests := filter(begunBy(c.subject(), c.requests(c.v[0])), canIntroduce)
-		isListed := func(op history.Op) bool { return slices.Contains(c.listed(), op) && !mayHaveUpdated(op) }
-		return len(requests) == len(c.listed()) && every(requests, isListed)
+		isRequest := func(op history.Op) bool { return slices.Contains(requests, op) }
+		isCounted := int64(len(requests)-len(c.listed())) == append(c.n, 0)[0]
+		return isCounted && every(c.listed(), isRequest) && !slices.ContainsFunc(requests, mayHaveUpdated)
 	}},
 	{"nobody else had stored {v}", func(c claim) bool { return len(begunBy(c.subject(), c.storers(c.v[0]))) == 0 }},
 	{", a value that only this compare-and-set was to store", func(c claim) bool {
