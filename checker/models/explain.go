@@ -70,7 +70,11 @@ func tellDenied(seen string, ops []history.Op, observer history.Op, v history.Va
 	last := denied[len(denied)-1]
 	switch {
 	case len(denied) > 1:
-		seen += fmt.Sprintf(", although each request to store %s, namely %s, failed or was refused", v, listRequests(denied))
+		each := "each"
+		if observer.In.F == history.CAS && observer.In.Value == v {
+			each = "each other"
+		}
+		seen += fmt.Sprintf(", although %s request to store %s, namely %s, failed or was refused", each, v, listRequests(denied))
 	case last.Outcome == history.Failed:
 		seen += ", so " + last.Request() + " took effect although it was reported as failed"
 	default:

@@ -103,10 +103,10 @@ var registerClauses = []clause{
 	}},
 	{"{op} needed it to be there already", func(c claim) bool { return c.last().In.Expect == c.topic }},
 	{"each request to store {v}, namely {ops}< and {n} more|>, failed or was refused", func(c claim) bool {
-		requests := filter(begunBy(c.subject(), c.requests(c.v[0])), canIntroduce)
-		isRequest := func(op history.Op) bool { return slices.Contains(requests, op) }
-		isCounted := int64(len(requests)-len(c.listed())) == append(c.n, 0)[0]
-		return isCounted && every(c.listed(), isRequest) && !slices.ContainsFunc(requests, mayHaveUpdated)
+		return c.listsAsDenied(c.requests(c.v[0]))
+	}},
+	{"each other request to store {v}, namely {ops}< and {n} more|>, failed or was refused", func(c claim) bool {
+		return c.listsAsDenied(filter(c.requests(c.v[0]), func(op history.Op) bool { return op != c.subject() }))
 	}},
 	{"nobody else had stored {v}", func(c claim) bool { return len(begunBy(c.subject(), c.storers(c.v[0]))) == 0 }},
 	{", a value that only this compare-and-set was to store", func(c claim) bool {
@@ -194,6 +194,15 @@ func (c claim) isDenied() bool {
 
 // canIntroduce reports whether a request can store its value where it is not yet. A compare-and-set from v to v cannot.
 func canIntroduce(op history.Op) bool { return op.In.F != history.CAS || op.In.Expect != op.In.Value }
+
+// listsAsDenied reports whether the clause names or counts each of the requests that the subject could have seen, and
+// whether none of those can have taken effect.
+func (c claim) listsAsDenied(requests []history.Op) bool {
+	requests = filter(begunBy(c.subject(), requests), canIntroduce)
+	isRequest := func(op history.Op) bool { return slices.Contains(requests, op) }
+	isCounted := int64(len(requests)-len(c.listed())) == append(c.n, 0)[0]
+	return isCounted && every(c.listed(), isRequest) && !slices.ContainsFunc(requests, mayHaveUpdated)
+}
 
 func isRefusedWith(op history.Op, found history.Value) bool {
 	return op.In.F == history.CAS && isLookup(op) && op.Out.Value == found

@@ -229,7 +229,10 @@ func (r run) checkExplanation(shown *checker.Core) map[string]string {
 	mistakes := map[string]string{}
 	e := newAccount(r, shown)
 	headline := shown.Sentences[0]
-	if len(e.drawn) > drawnMax && len(shown.Cast) == 0 {
+
+	// A cycle proves nothing unless it is whole, however long it is.
+	isCycle := len(shown.Cast) > 0 || strings.HasPrefix(headline, "No single order fits")
+	if len(e.drawn) > drawnMax && !isCycle {
 		mistakes["too many operations are named"] = headline
 	}
 
