@@ -232,3 +232,16 @@ func TestInitialValuesAreNotMisreported(t *testing.T) {
 `
 	require.Equal(t, "1 was seen at revision 3, but no write can have stored it there.", explainLines(t, register, revived)[0])
 }
+
+func TestAWatchDoesNotStoreTheRevisionThatItNames(t *testing.T) {
+	const lines = `{"type":"invoke","process":1,"f":"write","value":7}
+{"type":"ok","process":1,"f":"write","value":7,"revision":8}
+{"type":"invoke","process":2,"f":"watch","value":8}
+{"type":"ok","process":2,"f":"watch","value":[]}
+{"type":"invoke","process":3,"f":"write","value":8}
+{"type":"fail","process":3,"f":"write","value":8}
+{"type":"invoke","process":4,"f":"read"}
+{"type":"ok","process":4,"f":"read","value":8,"revision":9}
+`
+	require.Contains(t, explainLines(t, specs.WatchedRegister, lines)[0], "took effect although it was reported as failed")
+}

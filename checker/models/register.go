@@ -101,7 +101,7 @@ func observedValue(op history.Op) (history.Value, bool) {
 // storedValue returns the value that op may have stored. The result is false if op failed or is read-only.
 // For a delete the value is Absent, and for an append it is only the appended text.
 func storedValue(op history.Op) (history.Value, bool) {
-	if isReadOnly(&op) || op.Outcome == history.Failed {
+	if isReadOnly(&op) || op.In.F == history.Watch || op.Outcome == history.Failed {
 		return history.Absent, false
 	}
 	if op.In.F == history.Delete {

@@ -137,6 +137,9 @@ func (e explanation) whyNotStored(observer history.Op, v history.Value) (clause 
 		case op.In.ReadOnly() || op.In.Value != v:
 		case op.In.F == history.CAS && op.In.Expect == v && op.ID != observer.ID:
 			clause, named = fmt.Sprintf("%s: %s needed it to be there already", unstored, op.Request()), []history.Op{op}
+			if !precedes(observer, op) { // the cases below would deny that this request was made
+				return clause, named
+			}
 		case op.ID == observer.ID:
 			return fmt.Sprintf(", a value that only this %s was to store", op.In.F.Noun()), nil
 		default:

@@ -82,6 +82,9 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":1,"type":"fail","f":"write","value":7}`+"\n", 2) + `{"process":3,"type":"invoke","f":"cas","value":[2,7]}
 			{"process":3,"type":"fail","f":"cas","value":[2,7],"observed":7}`,
 			[]string{"Process 3's compare-and-set was refused because it found 7, although each other request to store 7, namely process 1's write of 7 and process 1's write of 7, failed or was refused."}},
+		{"a value that an open compare-and-set needed, and a later write stored",
+			`{"process":3,"type":"invoke","f":"cas","value":[7,7]}` + "\n" + readBy("5", "7") + `{"process":1,"type":"invoke","f":"write","value":7}`,
+			[]string{"Process 5's read returned 7, which no operation had stored: process 3's compare-and-set from 7 to 7 needed it to be there already."}},
 		{"a value that only its own compare-and-set stored", swapBy("5", "[7,7]"),
 			[]string{"Process 5's compare-and-set replaced 7, a value that only this compare-and-set was to store."}},
 		{"a value that is written only later", `{"time":1000000,"process":5,"type":"invoke","f":"read","value":null}
