@@ -92,14 +92,6 @@ func (l *loads) isDown(n history.NodeID) bool {
 	})
 }
 
-// collectsLateReads reports whether node n is paused under [nemesis.LateReads].
-func (l *loads) collectsLateReads(n history.NodeID) bool {
-	return slices.ContainsFunc(l.steps(), func(s *step) bool {
-		_, isPause := s.currentFault().(nemesis.Pause)
-		return isPause && s.Load == nemesis.LateReads && s.stage == inForce && s.hasTarget(n)
-	})
-}
-
 // isSurging reports whether a fault with a burst has come into force within the last surgeTime.
 func (l *loads) isSurging(now time.Duration) bool {
 	return slices.ContainsFunc(l.steps(), func(s *step) bool {

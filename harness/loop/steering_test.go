@@ -55,6 +55,7 @@ func TestAPausedLeaderGetsAReadOnlyTransactionFirst(t *testing.T) {
 		want    []history.Value // two for the paused node, and one for another
 	}{
 		"under late reads":       {nemesis.LateReads, 2, []history.Value{read, update, update}},
+		"under reads":            {nemesis.ReadsOnly, 2, []history.Value{read, update, update}},
 		"without a load":         {"", 2, []history.Value{update, update, update}},
 		"in a stored simulation": {nemesis.LateReads, 1, []history.Value{update, update, update}},
 	} {

@@ -60,6 +60,6 @@ func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProces
 //   - Version 1 waits for real writes, which must follow the election if a majority has to serve. It then also leaves a
 //     lock that is held. It stops deletes that do not work.
 //   - Version 2 probes a fault by the sum of all that overlap it, and refills a queue after an unanswered dequeue. It
-//     pauses several leaders in a default run, and sends a paused one read-only transactions under late reads. A
+//     pauses several leaders in a default run, and sends read-only transactions where a load asks for reads. A
 //     probe after the faults that got stuck still reads the workload's keys.
 const LoopVersion = 2
