@@ -44,7 +44,7 @@ func TestEachModelExplainsViolations(t *testing.T) {
 		{"a release with the token of somebody before", specs.Lease, line("1", "acquire", "k1", "null", "7") + line("2", "acquire", "k1", "null", "8") + line("3", "release", "k1", "7", "7"),
 			[]string{"Process 3 released lease k1 with token 7, which was out of date: process 2 had got token 8 before."}},
 		{"a release after somebody else's", specs.FencedLock, line("1", "acquire", "k1", "null", "7") + line("2", "release", "k1", "null", "null") + `{"process":4,"type":"invoke","f":"acquire","key":"k1"}` + "\n" + line("3", "release", "k1", "7", "7"),
-			[]string{"Process 3 released lock k1 with token 7, which was out of date: process 2 had released it since that token was given."}},
+			[]string{"Process 3 released lock k1 with token 7, which was out of date: process 2 had released it after process 1 got that token."}},
 		{"a counter that lost an add", specs.Counter, line("1", "add", "k1", "2", "2") + line("2", "add", "k1", "3", "3") + line("3", "read", "k1", "null", "2"),
 			[]string{"Process 3's read of counter k1 on n3 returned 2, but it stood at 3 or more: process 2's add of 3 on n2 had been acknowledged before the read began."}},
 		{"a counter that goes back", specs.Counter, `{"process":7,"type":"invoke","f":"add","key":"k1","value":5}` + "\n" + line("1", "read", "k1", "null", "5") + line("2", "read", "k1", "null", "0"),

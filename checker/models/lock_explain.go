@@ -157,8 +157,8 @@ func explainTokens(kind string, essential []history.Op) *narrative {
 	}
 	if len(essential) == 3 && known && releasesEndedHold(essential[0], essential[1], last) {
 		did := map[history.Func]string{history.Acquire: "acquired", history.Release: "released"}[essential[1].In.F]
-		return tell(fmt.Sprintf("%s released %s with token %d, which was out of date: %s had %s it since that token was given",
-			clientName(last), lock, late, clientName(essential[1]), did))
+		return tell(fmt.Sprintf("%s released %s with token %d, which was out of date: %s had %s it after %s got that token",
+			clientName(last), lock, late, clientName(essential[1]), did, clientName(essential[0])))
 	}
 	early, knownToo := token(essential[0])
 	if len(essential) > 2 || !known || !knownToo {

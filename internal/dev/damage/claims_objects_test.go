@@ -475,11 +475,10 @@ var lockClauses = []clause{
 	{", which was out of date: {who} had <got|released it with> token {n} before", func(c claim) bool {
 		return inRealTime(c.last(), c.subject()) && tokenOf(c.last()) == c.n[0] && c.n[0] > tokenOf(c.subject())
 	}},
-	{", which was out of date: {who} had <acquired|released> it since that token was given", func(c claim) bool {
-		gaveToken := func(op history.Op) bool {
-			return hasAcquired(op) && tokenOf(op) == tokenOf(c.subject()) && inRealTime(op, c.last())
-		}
-		return succeeded(c.last()) && inRealTime(c.last(), c.subject()) && slices.ContainsFunc(c.onKey(), gaveToken)
+	{", which was out of date: {who} had <acquired|released> it after {who} got that token", func(c claim) bool {
+		between, acquire := c.back(2), c.last()
+		gotToken := hasAcquired(acquire) && tokenOf(acquire) == tokenOf(c.subject())
+		return gotToken && succeeded(between) && inRealTime(acquire, between) && inRealTime(between, c.subject())
 	}},
 	{"<lock|lease> {k} gave {who} token {n}", func(c claim) bool {
 		return hasAcquired(c.last()) && tokenOf(c.last()) == c.n[0]
