@@ -39,7 +39,11 @@ func TestAHarnessInAnotherContainerIsNotTakenForDead(t *testing.T) {
 		os.Getuid() != 0 {
 		t.Skip("only root can make a namespace, and only outside of all containers are its processes seen")
 	}
-	other := exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", os.Args[0])
+
+	// A process of another container with the same PID and the same start time counts as the harness, and every
+	// container has a PID 1. So the shell first uses up more PIDs than a container does in one tick of the clock.
+	const withRarePID = `for i in $(seq 200); do (:); done; "$0"; exit`
+	other := exec.Command("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", withRarePID, os.Args[0])
 	other.Env = append(os.Environ(), envOther+"="+owner.Self())
 	stdin, err := other.StdinPipe()
 	require.NoError(t, err)
@@ -49,7 +53,7 @@ func TestAHarnessInAnotherContainerIsNotTakenForDead(t *testing.T) {
 	line, err := bufio.NewReader(stdout).ReadString('\n')
 	require.NoError(t, err)
 	id, judgement, _ := strings.Cut(strings.TrimSpace(line), " ")
-	require.Regexp(t, `^1@`, id)
+	require.Regexp(t, `^20\d@`, id)
 	golden.Says(t, judgement)
 	require.ErrorIs(t, owner.Gone(id), owner.ErrRuns)
 	old := regexp.MustCompile(`@.*:`).ReplaceAllString(id, ":") // as version 0ade458 wrote it
