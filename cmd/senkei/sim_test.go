@@ -144,7 +144,7 @@ func TestTheInvariantsSeeAMissingSyncAtOnce(t *testing.T) {
 	require.Equal(t, 1, code, stdout+stderr)
 	require.Contains(t, stdout, "I8")
 	_, stdout, stderr = senkei("view", filepath.Join(store, "latest"))
-	require.Contains(t, stdout, "I8", stderr)
+	require.Contains(t, stdout, "durable before sent", stderr)
 }
 
 func TestStopAtFirstEndsTheSweep(t *testing.T) {
