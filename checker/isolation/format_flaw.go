@@ -23,7 +23,8 @@ func (fo formatter) describeFlaw(f Flaw) string {
 	}
 	switch f.Anomaly {
 	case Garbage:
-		return fmt.Sprintf("%s read %s from %s, but no transaction wrote %s there%s.",
+		// The history may be only the beginning of a run, in which a later transaction does write the value.
+		return fmt.Sprintf("%s read %s from %s, but no transaction had written %s there%s.",
 			who, found, key, fo.value(f.Versions[0]), fo.similarKeyHint(f.Versions[0]))
 	case AbortedRead:
 		if fo.h.Lists {

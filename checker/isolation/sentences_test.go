@@ -97,7 +97,7 @@ var claims = []claim{
 	{`T read R from K, although T had written V there before`, func(_ story, t []tx, k, v []string) bool {
 		return v[0] != v[1] && t[1].wrote(k[0], v[1]) && precedes(t[1], t[0])
 	}},
-	{`from K, but no transaction wrote V there`, func(s story, _ []tx, k, v []string) bool {
+	{`from K, but no transaction had written V there`, func(s story, _ []tx, k, v []string) bool {
 		return !slices.ContainsFunc(s.txs, func(t tx) bool { return t.wrote(k[0], v[0]) })
 	}},
 	{`from K, but T, which had appended V, was rolled back`, func(_ story, t []tx, k, v []string) bool {

@@ -98,9 +98,9 @@ func TestTransactionCycleIsNamedByAnomaly(t *testing.T) {
 		{"a stale read", open("0", `[["append","x",1]]`) + done("0", `[["append","x",1]]`) + open("1", `[["r","x",null]]`) + done("1", `[["r","x",null]]`),
 			"Stale read: process 1 read x without 1, which process 0 had appended before."},
 		{"a value of another key", open("0", `[["w",3,1]]`) + done("0", `[["w",3,1]]`) + open("1", `[["r","3",null]]`) + done("1", `[["r","3",1]]`),
-			`Process 1 read 1 from "3", but no transaction wrote 1 there, only to 3, which is another key.`},
+			`Process 1 read 1 from "3", but no transaction had written 1 there, only to 3, which is another key.`},
 		{"a value that nobody wrote", open("0", `[["r","x",null],["w","y",5]]`) + done("0", `[["r","x",0],["w","y",5]]`),
-			"Process 0 read 0 from x, but no transaction wrote 0 there."},
+			"Process 0 read 0 from x, but no transaction had written 0 there."},
 	} {
 		t.Run(c.name, func(t *testing.T) { require.Equal(t, c.want, explainLines(t, specs.Store, c.lines)[0]) })
 	}

@@ -102,7 +102,7 @@ var transactionClauses = []clause{
 	{", which lacks {v}, although {T} had appended that and committed before", func(c claim) bool {
 		return c.misses(c.back(2), c.v[0]) && c.writes(c.last(), c.v[0]) && inRealTime(c.last(), c.back(2))
 	}},
-	{"no transaction wrote {v} there", func(c claim) bool { return len(c.requests(c.v[0])) == 0 }},
+	{"no transaction had written {v} there", func(c claim) bool { return len(begunBy(c.subject(), c.requests(c.v[0]))) == 0 }},
 	{", which {T} had written before it was rolled back", func(c claim) bool {
 		return c.writes(c.last(), c.topic) && c.last().Outcome == history.Failed
 	}},

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/isolation"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
 	"senkei/checker/specs"
@@ -130,4 +131,28 @@ func TestAReadOfAnUnacknowledgedWriteIsStillChecked(t *testing.T) {
 func TestCrashMayRollBackUnacknowledgedDequeue(t *testing.T) {
 	v := judgeScript(t, specs.UnorderedQueue.Property, KeepsAcknowledged, "enqueue 1; dequeue?; dequeue; kill; heal; dequeue 1")
 	require.Equal(t, checker.Valid, v.Status, v.Reason)
+}
+
+// The check up to the crash does not see the later write, so its explanation must not deny that write.
+func TestAValueReadBeforeItsWriteHadNotBeenWritten(t *testing.T) {
+	b := history.NewBuilder()
+	now := time.Duration(0)
+	do := func(p history.Process, outcome history.Outcome, micros ...history.Micro) {
+		now += time.Second
+		transaction := history.Transaction(micros...)
+		b.Invoke(p, "n1", history.Input{F: history.Txn, Value: transaction}, now)
+		b.Complete(p, history.Output{Value: transaction}, outcome, "", now)
+	}
+
+	do(0, history.Unknown, history.Micro{F: history.Write, Key: "y", Value: "1"})
+	do(1, history.OK, history.Micro{F: history.Read, Key: "x", Value: "4"}, history.Micro{F: history.Read, Key: "y", Value: "1"})
+	b.Inject(1, "kill", "kill n1", now)
+	b.Heal(1, now)
+	do(2, history.OK, history.Micro{F: history.Write, Key: "x", Value: "4"})
+	do(3, history.OK, history.Micro{F: history.Read, Key: "y"})
+
+	p := Transactions{Property: isolation.Property(isolation.StrictSerializable), MayRollBack: true}
+	verdict := p.Check(t.Context(), b.History(now), checker.Limits{})
+	require.Equal(t, checker.Invalid, verdict.Status)
+	require.Equal(t, "T1 read 4 from x, but no transaction had written 4 there.", verdict.Reason)
 }
