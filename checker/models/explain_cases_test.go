@@ -40,6 +40,8 @@ func TestEachModelExplainsViolations(t *testing.T) {
 			[]string{"Lock k1 was held twice: process 5 still held it when process 6 acquired it.",
 				"Process 5's acquire on n5 had ended 500 µs before process 6's acquire on n6 began, and nobody can have released it in between."}},
 		{"a fenced lock whose tokens go back", specs.FencedLock, line("1", "acquire", "k1", "null", "7") + line("2", "release", "k1", "7", "7") + line("3", "acquire", "k1", "null", "3"),
+			[]string{"Lock k1 gave process 3 token 3 after process 1 had got token 7: each token has to be greater than all before."}},
+		{"a token that only its release shows", specs.FencedLock, line("1", "acquire", "k1", "null", "null") + line("2", "release", "k1", "7", "7") + line("3", "acquire", "k1", "null", "3"),
 			[]string{"Lock k1 gave process 3 token 3 after process 2 had released it with token 7: each token has to be greater than all before."}},
 		{"a release with the token of somebody before", specs.Lease, line("1", "acquire", "k1", "null", "7") + line("2", "acquire", "k1", "null", "8") + line("3", "release", "k1", "7", "7"),
 			[]string{"Process 3 released lease k1 with token 7, which was out of date: process 2 had got token 8 before."}},
@@ -244,4 +246,25 @@ func TestAWatchDoesNotStoreTheRevisionThatItNames(t *testing.T) {
 {"type":"ok","process":4,"f":"read","value":8,"revision":9}
 `
 	require.Contains(t, explainLines(t, specs.WatchedRegister, lines)[0], "took effect although it was reported as failed")
+}
+
+// The search for a short proof gives up on a history with many acquires that timed out.
+func TestAFencingTokenThatGoesBackIsShownByTwoAcquires(t *testing.T) {
+	b := history.NewBuilder()
+	do := func(p history.Process, f history.Func, token history.Value, outcome history.Outcome) {
+		b.Invoke(p, "n1", history.Input{F: f, Key: "k1"}, 0)
+		b.Complete(p, history.Output{Value: token}, outcome, "", 0)
+	}
+	for round := 1; round <= 30; round++ {
+		do(1, history.Acquire, history.Value(strconv.Itoa(10*round)), history.OK)
+		do(history.Process(10+round), history.Acquire, history.Absent, history.Unknown)
+		do(1, history.Release, history.Absent, history.OK)
+	}
+	do(2, history.Acquire, "2", history.OK)
+
+	v := specs.FencedLock.Property.Check(t.Context(), b.History(0), checker.Limits{})
+	require.Equal(t, checker.Invalid, v.Status)
+	core := checker.CoreOf(v.Evidence)
+	require.Len(t, core.Named, 2)
+	require.Contains(t, core.Sentences[0], "token 2 after process 1 had got token 300")
 }
