@@ -207,13 +207,17 @@ func (e explanation) explainLostUpdate() *narrative {
 	return tell(headline, rule).about(first, last)
 }
 
-// originOf returns op if it is an update, and otherwise the only operation that can have stored the value that op
-// observed. It returns the zero Op if there is no such operation, or if that only sets up the initial value.
+// originOf returns op if it is an update, and otherwise its [explanation.sourceOf].
 func (e explanation) originOf(op history.Op) history.Op {
 	if op.Changed() {
 		return op
 	}
+	return e.sourceOf(op)
+}
 
+// sourceOf returns the only operation that can have stored the value that op observed. It returns the zero Op if there is
+// no such operation, or if that only sets up the initial value.
+func (e explanation) sourceOf(op history.Op) history.Op {
 	v, ok := observedValue(op)
 	storers := e.storers(v)
 	if !ok || v == history.Absent || len(storers) != 1 || model.IsStep(*storers[0]) {

@@ -99,12 +99,20 @@ func (e explanation) explainStaleRead() *narrative {
 		case len(before) == 0 && !e.isCertainlyNewer(*witness, found):
 			return e.explainDisagreement(*witness, late, found)
 		case len(before) == 0 && e.mayShowLateSwap(late, *witness):
-			return e.describeLateSwap(late, *witness)
+			return e.describeLateSwap(late, found, *witness)
+		case len(before) == 0 && !e.mayPrecede(found, *witness): // then the witness has not overwritten it
 		default:
 			return e.describeOverwrite(late, found, *witness, before)
 		}
 	}
 	return nil
+}
+
+// mayPrecede reports whether the register can have held v before op ended.
+func (e explanation) mayPrecede(v history.Value, op history.Op) bool {
+	return v == history.Absent || slices.ContainsFunc(e.storers(v), func(storer *history.Op) bool {
+		return !precedes(op, *storer)
+	})
 }
 
 // mayShowLateSwap reports whether observer found the value of a compare-and-set that may have run after write. The
@@ -114,23 +122,23 @@ func (e explanation) explainStaleRead() *narrative {
 //	cas 1 → 3     |----|
 //	read = 3          |--|
 func (e explanation) mayShowLateSwap(observer, write history.Op) bool {
-	swap := e.originOf(observer)
-	if !observer.Looked() || swap.In.F != history.CAS || !write.Changed() || write.In.Expect == swap.In.Value {
+	swap := e.sourceOf(observer)
+	if swap.In.F != history.CAS || swap.ID == observer.ID || !write.Changed() || write.In.Expect == swap.In.Value {
 		return false
 	}
 	return swap.Invoke > write.Invoke || isAcked(swap) && !precedes(swap, write)
 }
 
 // describeLateSwap describes the pattern of [explanation.mayShowLateSwap].
-func (e explanation) describeLateSwap(observer, write history.Op) *narrative {
-	swap := e.originOf(observer)
+func (e explanation) describeLateSwap(observer history.Op, found history.Value, write history.Op) *narrative {
+	swap := e.sourceOf(observer)
 	unexpected := "did not hold " + swap.In.Expect.String()
 	if swap.In.Expect == history.Absent {
 		unexpected = "was not empty"
 	}
 	return tell(
 		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
-			describeObservation(observer, observer.Out.Value), write.Request(), swap.Request()),
+			describeObservation(observer, found), write.Request(), swap.Request()),
 		fmt.Sprintf("either %s was stored when the register %s, or %s got an outdated result",
 			swap.In.Value, unexpected, observer.Who()),
 	).about(observer, write, swap)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/specs"
 	"senkei/golden"
 )
 
@@ -109,6 +110,9 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 		{"a cas that may have ignored a write", write1 + openSwap + strings.ReplaceAll(write2, "2", "7") + swapped + readBy("5", "2"),
 			[]string{"Process 5's read returned 2, although process 7's write of 7 had been acknowledged, and process 3's compare-and-set from 1 to 2 cannot have succeeded after that.",
 				"Either 2 was stored when the register did not hold 1, or process 5 got an outdated result."}},
+		{"a cas that replaced the value of a cas after a write", write1 + strings.ReplaceAll(write2, "2", "7") + openSwap + swapBy("5", "[2,3]"),
+			[]string{"Process 5's compare-and-set replaced 2, although process 7's write of 7 had been acknowledged, and process 3's compare-and-set from 1 to 2 cannot have succeeded after that.",
+				"Either 2 was stored when the register did not hold 1, or process 5 got an outdated result."}},
 		{"a cas from a stale value", write1 + write2 + swapBy("4", "[1,3]"),
 			[]string{"Process 4's compare-and-set replaced 1, which had been overwritten: process 2's write of 2 was acknowledged before the compare-and-set began.",
 				"A linearizable compare-and-set had to find 2 or something newer."}},
@@ -183,4 +187,17 @@ func TestExplanationNamesActiveFaults(t *testing.T) {
 			require.Equal(t, c.want, append([]string(nil), checker.CoreOf(v.Evidence).Sentences[2:]...))
 		})
 	}
+}
+
+func TestAValueThatWasRequestedAfterAWriteIsNotCalledOverwritten(t *testing.T) {
+	sentences := explainLines(t, specs.Register, `{"process":1,"type":"invoke","f":"write","value":1}
+		{"process":1,"type":"ok","f":"write","value":1}
+		{"process":2,"type":"invoke","f":"write","value":7}
+		{"process":2,"type":"ok","f":"write","value":7}
+		{"process":3,"type":"invoke","f":"cas","value":[1,2]}
+		{"process":4,"type":"invoke","f":"cas","value":[1,2]}
+		{"process":5,"type":"invoke","f":"read","value":null}
+		{"process":5,"type":"ok","f":"read","value":2}`)
+	require.Contains(t, sentences[0], "write of 7")
+	require.NotContains(t, sentences[0], "overwritten")
 }
