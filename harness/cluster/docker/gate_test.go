@@ -150,17 +150,23 @@ func TestAGateLetsGoOfANodeThatNeverCloses(t *testing.T) {
 		defer server.Close()
 		require.Equal(t, "oldest", answerOn(server))
 
-		// The order in which the connections stall is not certain, so there are a few to spare.
-		for range openfiles.StalledMax() + 10 {
+		ended := make(chan error, 1)
+		require.NoError(t, oldest.SetReadDeadline(time.Now().Add(time.Minute)))
+		go func() {
+			_, err := io.ReadAll(oldest)
+			ended <- err
+		}()
+
+		// A connection counts as stalled only once its goroutine has run. On a busy machine, many later ones may get
+		// ahead of the oldest.
+		for n := 0; n < 4*openfiles.StalledMax() && len(ended) == 0; n++ {
 			require.NoError(t, s.send("abandoned").Close())
 			server, err := s.listener.Accept()
 			require.NoError(t, err)
 			defer server.Close()
 			require.Equal(t, "abandoned", answerOn(server))
 		}
-		require.NoError(t, oldest.SetReadDeadline(time.Now().Add(time.Minute)))
-		_, err = io.ReadAll(oldest)
-		require.NotErrorIs(t, err, os.ErrDeadlineExceeded)
+		require.NotErrorIs(t, <-ended, os.ErrDeadlineExceeded)
 
 		late := s.send("late")
 		s.serve()
