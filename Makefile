@@ -139,7 +139,7 @@ export RAPID_SEED ?= 1
 # they collect garbage less often. Under a strict umask, Senkei would take every file of a test for a private one.
 GOTEST    = umask 022; GOGC=400 go run ./internal/dev/testrun -vet=off -timeout 45m -count=$(COUNT)
 # Tests often wait, so more packages run at a time than there are processors.
-AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + $(if $(SLOW),2,1))
+AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
 
 test: ## the quick tests of every package; needs only Go (PACKAGES=./nemesis COUNT=10)
 ##   SLOW=1 adds the slow ones, as test-all does

@@ -9,12 +9,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker/checkertest"
 	"senkei/harness/cluster"
 )
 
 func TestProfilesAreDeterministic(t *testing.T) {
 	for _, m := range Mixes() {
-		for seed := range uint64(20) {
+		for seed := range uint64(checkertest.Cases(20)) {
 			p := Profile{Nodes: nodes(5), Kinds: Kinds(), Duration: time.Minute}
 			s, err := m.Plan(rand.New(rand.NewPCG(seed, 3)), p)
 			require.NoError(t, err, m.Name)

@@ -16,6 +16,7 @@ import (
 	"senkei/history"
 	"senkei/internal/check/diagnosis"
 	"senkei/internal/check/signature"
+	"senkei/internal/dev/testlevel"
 	"senkei/internal/extras/replay/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
@@ -68,8 +69,13 @@ func TestAReleasedDiagnosisReachesTheReport(t *testing.T) {
 }
 
 func TestReleasedKnownFailuresCoverTheSameRuns(t *testing.T) {
-	for _, release := range releasesWithScenarios {
-		t.Run(release, func(t *testing.T) { requireSameCoverage(t, release) })
+	for i, release := range releasesWithScenarios {
+		t.Run(release, func(t *testing.T) {
+			if i > 0 {
+				testlevel.Slow(t, testlevel.Campaign)
+			}
+			requireSameCoverage(t, release)
+		})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker/checkertest"
 	"senkei/internal/dev/testlevel"
 	"senkei/machine"
 	"senkei/simtest"
@@ -16,7 +17,7 @@ func node(m Mistakes) machine.New {
 }
 
 func TestCorrectStorePasses(t *testing.T) {
-	simtest.Run(t, node(Mistakes{}), simtest.Options{Seeds: 50})
+	simtest.Run(t, node(Mistakes{}), simtest.Options{Seeds: checkertest.Cases(50)})
 }
 
 func TestMistakesAreFound(t *testing.T) {

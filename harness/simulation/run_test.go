@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/checkertest"
 	"senkei/golden"
 	"senkei/harness"
 	"senkei/harness/cluster/sim"
@@ -158,7 +159,7 @@ func TestCheckTimeoutIsUnknown(t *testing.T) {
 }
 
 func TestPlanRoundTripsThroughJSON(t *testing.T) {
-	for seed := range uint64(50) {
+	for seed := range uint64(checkertest.Cases(50)) {
 		p := planOf(t, seed, "swarm")
 		f := NewFailure(p, Run(p, register, Options{}), "", "test")
 		var text bytes.Buffer

@@ -16,9 +16,11 @@ import (
 	"senkei/golden"
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/internal/dev/testlevel"
 )
 
 func TestDecompressionRatioIsLimited(t *testing.T) {
+	testlevel.Slow(t, testlevel.Campaign)
 	bomb := packings["gzip"](t, texts["jsonl"][0]+strings.Repeat("\n", 80<<20))
 	_, err := formats.All().Read(bytes.NewReader(bomb), formats.Options{})
 	golden.Says(t, err)

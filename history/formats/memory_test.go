@@ -12,9 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history/formats"
+	"senkei/internal/dev/testlevel"
 )
 
 func TestReadingTakesFewTimesTheMemoryOfTheFile(t *testing.T) {
+	testlevel.Slow(t, testlevel.Campaign)
 	const elements = 1_000_000
 	many := func(one string) string { return strings.Repeat(one, elements) }
 	var different strings.Builder

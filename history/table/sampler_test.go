@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
+	"senkei/checker/checkertest"
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/history/table"
@@ -135,7 +136,7 @@ func testHarmlessRows(t *testing.T, d dialect) {
 	for _, harmless := range d.harmless { // a load phase of each kind
 		variants = append(variants, append(appendRows(nil, harmless, 600), d.rows...))
 	}
-	for seed := range 5 {
+	for seed := range max(1, checkertest.Cases(5)) {
 		variants = append(variants, tables.Example(seed))
 	}
 	for i, rows := range variants {

@@ -13,6 +13,7 @@ import (
 	"senkei/history"
 	"senkei/history/instant"
 	"senkei/history/table"
+	"senkei/internal/dev/testlevel"
 )
 
 // describeOps lists the operations in order, for comparison. It shows each client's operations and
@@ -84,6 +85,7 @@ func TestEventsOfSeveralLogsAreOrderedByTheirTimes(t *testing.T) {
 }
 
 func TestLongTableIsStreamed(t *testing.T) {
+	testlevel.Slow(t, testlevel.Campaign)
 	var text strings.Builder
 	text.WriteString("client,op,key,value,start,end,status\n")
 	const rows = 140_000  // more than the streaming window holds

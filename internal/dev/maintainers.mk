@@ -58,6 +58,8 @@ CONCURRENT = $(shell grep -lE '^\s*go [A-Za-z_]|\.Go\b|\.AfterFunc\b|httptest\.N
 test-race: export CGO_ENABLED = 1
 # A program with the race detector would sleep for a second before it exits.
 test-race: export GORACE = atexit_sleep_ms=0
+# Under the race detector, tests compute more and wait less.
+test-race: AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 test-race: ## the packages that start goroutines, under the race detector; needs a C compiler
 	@$(GOTEST) -race -short -p $(AT_A_TIME) $(TESTFLAGS) $(CONCURRENT)
 

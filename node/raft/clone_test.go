@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/checker/checkertest"
 )
 
 // dump formats a server's whole state except its random generator. It omits the addresses of data that a
@@ -28,7 +30,7 @@ func dump(r *Raft) string {
 
 func TestCloneIsEqualAndIndependent(t *testing.T) {
 	leaders := 0
-	for seed := range uint64(60) {
+	for seed := range uint64(checkertest.Cases(60)) {
 		w := newWorld(t, seed, 3, 1)
 		for step := range 3000 {
 			w.step()

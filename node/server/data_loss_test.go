@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testlevel"
 	"senkei/node/api"
 	"senkei/node/kv"
 	"senkei/node/raft"
@@ -66,6 +67,7 @@ func (c *cluster) refuses(n *node, why string) {
 }
 
 func TestAServerWithAnEmptyDiskNeitherServesNorVotes(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	c, n, _ := clusterWithDiskNames(t)
 	n.storage, n.disks = memory.New(), c.open()
 	c.restart(n)
@@ -73,6 +75,7 @@ func TestAServerWithAnEmptyDiskNeitherServesNorVotes(t *testing.T) {
 }
 
 func TestServerWithLostEntriesNeitherServesNorVotes(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	c, n, before := clusterWithDiskNames(t)
 	n.storage = before
 	c.restart(n)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"senkei/internal/dev/testlevel"
 	"senkei/node/api"
 	"senkei/node/kv"
 	"senkei/node/limits"
@@ -99,6 +100,7 @@ func TestAcknowledgementWaitsForGroupCommit(t *testing.T) {
 }
 
 func TestADiskFailureStopsTheNodeAndAcknowledgesNothing(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	for _, c := range []struct {
 		says  string
 		fails func(*gatedDisk)

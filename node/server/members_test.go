@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testlevel"
 	"senkei/node/api"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -33,6 +34,7 @@ func (c *cluster) voters(n *node, count int) {
 }
 
 func TestAClusterGrowsAndShrinksAndNewServersGetTheState(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	c := (&cluster{t: t, founders: 1, margin: 10}).start(memories(3)...)
 	client := c.nodes[0].client(t, api.Options{Forward: true, Retries: 20})
 	for i := range 100 {
@@ -105,6 +107,7 @@ func TestTraceRecordsStateChanges(t *testing.T) {
 }
 
 func TestARemovedServerKnowsItUntilItIsAddedAgain(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	for name, isDown := range map[string]bool{"running": false, "down": true} {
 		t.Run(name, func(t *testing.T) {
 			c := startCluster(t, memories(3)...)

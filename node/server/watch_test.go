@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testlevel"
 	"senkei/node/api"
 	"senkei/node/replica"
 )
@@ -42,6 +43,7 @@ func TestAWatchStreamsChangesAndGoesOnAtAnotherNode(t *testing.T) {
 }
 
 func TestWatchOfCompactedRevisionIsRefused(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	c := startCluster(t, memories(1)...)
 	client := c.leader().client(t, api.Options{})
 	for _, err := range client.Watch(t.Context(), api.Prefix(""), 0) {

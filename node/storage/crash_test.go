@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"senkei/checker/checkertest"
 	"senkei/node/kv"
 	"senkei/node/raft"
 	"senkei/node/replica"
@@ -221,6 +222,8 @@ func TestPowerCutLeavesPrefixOfCalls(t *testing.T) {
 	}
 	require.NoError(t, tw.pebble.Close())
 
+	rng.Shuffle(len(cuts), func(i, j int) { cuts[i], cuts[j] = cuts[j], cuts[i] })
+	cuts = cuts[:checkertest.Cases(len(cuts))]
 	for _, c := range cuts {
 		after, i := recovered(t, c.fs, c.possible)
 		if d := c.possible[i].disk; d.Staged != nil {

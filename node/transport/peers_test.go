@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/internal/dev/testlevel"
 	"senkei/node/limits"
 	"senkei/node/raft"
 )
@@ -132,6 +133,7 @@ func TestAStrangerIsHeardAndAnswered(t *testing.T) {
 }
 
 func TestAGuestIsDialledOnlyWhileThereIsSomethingToSend(t *testing.T) {
+	testlevel.Slow(t, testlevel.Cluster)
 	t.Parallel()
 	n2 := start(t, "n2", reserve(t), nil).end(t)
 	n1 := start(t, "n1", reserve(t), map[raft.ID]string{"n2": n2.Addr().String()}).end(t)

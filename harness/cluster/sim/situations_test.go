@@ -13,6 +13,7 @@ import (
 	"senkei/harness/cluster/sim"
 	"senkei/harness/systems/node"
 	"senkei/history"
+	"senkei/internal/dev/testlevel"
 	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 	"senkei/node/replica"
@@ -86,6 +87,10 @@ func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
 	// These clients repeat nothing, and a minority of three nodes has no room for a follower.
 	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 7, 5: 9, 7: 9} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
+			if nodes > 3 {
+				testlevel.Slow(t, testlevel.Campaign)
+			}
+
 			// About one seed in four misses a situation, mostly because the follower that lags gets a snapshot.
 			r := playProfile(t, nemesis.DefaultMix, nodes, time.Minute, 250*time.Millisecond)
 			require.Empty(t, r.Warnings())

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/checkertest"
 	"senkei/checker/consistency"
 	"senkei/harness"
 	"senkei/history"
@@ -31,10 +32,7 @@ const drawnMax = 12
 
 func TestExplanationsAreTrueOfTheWholeHistory(t *testing.T) {
 	all := workloads.All()
-	histories := *invalidFlag
-	if testing.Short() {
-		histories /= 5
-	}
+	histories := checkertest.Cases(*invalidFlag)
 
 	for _, w := range all {
 		t.Run(w.Name, func(t *testing.T) {
@@ -137,7 +135,7 @@ func TestOnlyWritesThatStayAwayAreLostForGood(t *testing.T) {
 		t.Run(w.Name, func(t *testing.T) {
 			t.Parallel()
 			rng, dir := newRand(t), harness.Dir(t.TempDir())
-			for range max(1, *invalidFlag/250) {
+			for range max(1, checkertest.Cases(*invalidFlag/250)) {
 				promise := promises[pick(rng, []string{"linearizable", "stale", "causal"})]
 
 				lazy := recordScript(rng, w, promise, script{scale: 1, keyScale: 1, ending: comesBack})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker/checkertest"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -76,7 +77,7 @@ func TestConductFollowsFromTheRecord(t *testing.T) {
 }
 
 func TestRightAnswersAreNeverProvedWrong(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range uint64(checkertest.Cases(60)) {
 		d := Generate(seed)
 		d.Flaw = nil
 		store, _ := runGenerated(t, d)

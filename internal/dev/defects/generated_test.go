@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/checkertest"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/nemesis"
@@ -90,7 +91,7 @@ func TestRareStores(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range uint64(6) {
+			for seed := range uint64(max(1, checkertest.Cases(6))) {
 				store, got := runGenerated(t, Design{
 					Seed: seed, Workload: c.workload, Nodes: nodes, Oddities: c.oddities, Flaw: c.flaw, Consistency: "linearizable",
 					Options: workloads.Options{Clients: 6, Keys: 2, OpsPerKey: 15, Rate: 30, Without: c.workload.Spares},
@@ -193,7 +194,7 @@ func seedsToRun(t *testing.T) (first, last uint64) {
 	switch {
 	case *seedRange != "":
 	case testing.Short():
-		return 1, 100
+		return 1, 40
 	default:
 		return 1, 400
 	}

@@ -18,6 +18,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/check/signature"
+	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 )
@@ -81,6 +82,7 @@ func TestLuckAgreesWithBruteForce(t *testing.T) {
 }
 
 func TestStoppingAsSoonAsPossibleSeldomConfirmsAnUnchangedBuild(t *testing.T) {
+	testlevel.Slow(t, testlevel.Campaign)
 	const trials = 2000
 	rng := rand.New(rand.NewPCG(1, 1))
 	play := func(experiment.Spec) outcome {
@@ -202,6 +204,7 @@ func TestTheRateBoundIsThatOfClopperAndPearson(t *testing.T) {
 }
 
 func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
+	testlevel.Slow(t, testlevel.Campaign)
 	const trials = 200
 	rng := rand.New(rand.NewPCG(2, 2))
 	// play yields each try at its rate, and otherwise a pass.
