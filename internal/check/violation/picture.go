@@ -192,7 +192,9 @@ func Annotate(c *checker.Core) []string {
 	shown := Shown(c)
 	for _, op := range shown.Picture.Origins {
 		if shown.Key != "" && op.In.Key != shown.Key {
-			insert(fmt.Sprintf("Another key got that value, by %s's %s%s.", op.Who(), op.In, op.On()))
+			// The first sentence need not name the value. It may be about the revision that a watch returned with it.
+			insert(fmt.Sprintf("The %s found a value that another key got, by %s's %s%s.",
+				shown.Culprit.In.F.Noun(), op.Who(), op.In, op.On()))
 		}
 	}
 	for _, op := range shown.Named {

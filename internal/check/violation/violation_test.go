@@ -11,6 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
+	"senkei/checker/specs"
 	"senkei/golden"
 	"senkei/history"
 	"senkei/internal/check/violation"
@@ -140,4 +141,22 @@ func TestTheFirstElectionIsNoLeaderChange(t *testing.T) {
 	require.Zero(t, violation.LeaderChanges(nil))
 	require.Zero(t, violation.LeaderChanges([]history.LeaderChange{{Node: "n1"}}))
 	require.Equal(t, 1, violation.LeaderChanges([]history.LeaderChange{{Node: "n1"}, {Node: "n2"}}))
+}
+
+func TestAWriteToAnotherKeyIsNamedEvenIfTheHeadlineHasNoValue(t *testing.T) {
+	b := history.NewBuilder()
+	b.Invoke(1, "n1", history.Input{F: history.Write, Key: "k1", Value: "3"}, 0)
+	b.Complete(1, history.Output{Revision: 2}, history.OK, "", 0)
+	b.Invoke(2, "n1", history.Input{F: history.Watch, Key: "k2", Value: "46"}, 0)
+	b.Complete(2, history.Output{Value: "[[2,3]]"}, history.OK, "", 0)
+	h := b.History(0)
+
+	core := checker.CoreOf(specs.WatchedRegister.Property.Check(t.Context(), h, checker.Limits{}).Evidence)
+	core.Picture = violation.Illustrate(core, []string{"k1", "k2"}, func(key string) ([]history.Op, error) {
+		return slices.DeleteFunc(slices.Clone(h.Ops), func(op history.Op) bool { return op.In.Key != key }), nil
+	})
+
+	sentences := violation.Annotate(core)
+	require.Contains(t, sentences[0], "revision 2, which is not later")
+	require.Equal(t, "The watch found a value that another key got, by process 1's write of 3 to k1 on n1.", sentences[1])
 }

@@ -42,13 +42,14 @@ var commonClauses = []clause{
 	{", which nobody <had |><added|appended|enqueued|written|wrote>", func(c claim) bool {
 		return len(begunBy(c.subject(), c.requestsAnywhere(c.topic))) == 0
 	}},
-	{"another key got that value, by {op}", func(c claim) bool {
-		write := c.last()
-		isOnlySource := every(begunBy(c.culprit(), filter(c.requestsAnywhere(c.topic), mayHaveUpdated)), func(op history.Op) bool {
+	{"the {noun} found a value that another key got, by {op}", func(c claim) bool {
+		write, reader := c.last(), c.culprit()
+		isFound := c.noun == reader.In.F.Noun() && sees(reader, write.In.Value)
+		isOnlySource := every(begunBy(reader, filter(c.requestsAnywhere(write.In.Value), mayHaveUpdated)), func(op history.Op) bool {
 			return op.In.Key == write.In.Key
 		})
-		isSource := write.In.Value == c.topic && mayHaveUpdated(write) && !inRealTime(c.culprit(), write)
-		return isSource && isOnlySource && write.In.Key != c.key && c.drawn[write.ID]
+		isSource := mayHaveUpdated(write) && !inRealTime(reader, write)
+		return isFound && isSource && isOnlySource && write.In.Key != c.key && c.drawn[write.ID]
 	}},
 	{"objects begin empty, unless --initial gives them a value", func(c claim) bool {
 		return c.isFile && !slices.ContainsFunc(c.initial, func(op history.Op) bool { return op.In.Key == c.key })
