@@ -75,6 +75,11 @@ var transactionClauses = []clause{
 	{"if {T} came before {T}", nil},
 	{"there is no order of these transactions in which each could read what it did", nil},
 	{"<neither|none of them> can come first", nil},
+	{"{n} more such steps lead back to {T}, so none of these {n} transactions can come first", func(c claim) bool {
+		// The explanation lists none of the further steps, so only their count can be checked.
+		stepsTold := int64(len(c.headline) / 2) // each names two transactions
+		return c.last() == c.headline[0] && stepsTold+c.n[0] == c.n[1] && c.n[1] <= int64(len(c.Ops))
+	}},
 	{"{T} came before {T} in the same session", func(c claim) bool {
 		return c.back(2).Who() == c.last().Who() && c.back(2).Invoke < c.last().Invoke
 	}},
