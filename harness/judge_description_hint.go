@@ -6,12 +6,10 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/violation"
-	"senkei/internal/harness/traits"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
@@ -102,20 +100,4 @@ func isViolatedWithoutFaults(v checker.Verdict, faults []history.Span) bool {
 		return true
 	}
 	return slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return isViolatedWithoutFaults(part, faults) })
-}
-
-// peerListsDiffer reports whether the runtime has given the nodes of c different addresses for the same node.
-func peerListsDiffer(c cluster.Cluster) bool {
-	lists, err := cluster.As[traits.PeerListReporter](c)
-	return err == nil && lists.PeerListsDiffer()
-}
-
-// peerListHint returns a note that advises confirming a violation on another runtime, or nothing. A correct store may
-// fail if its nodes disagree on each other's addresses, for example if it hashes them to place its keys.
-func (t Test) peerListHint(v checker.Verdict) []string {
-	if !t.PeerListsDiffer || v.Status != checker.Invalid {
-		return nil
-	}
-	return []string{"Each node listened on its own entry in the list of peers, where the others had the address of its " +
-		"proxy. If the store identifies its nodes by their addresses, confirm this with --runtime sim or docker."}
 }

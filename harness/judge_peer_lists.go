@@ -1,0 +1,23 @@
+package harness
+
+import (
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/internal/harness/traits"
+)
+
+// peerListsDiffer reports whether the runtime has given the nodes of c different addresses for the same node.
+func peerListsDiffer(c cluster.Cluster) bool {
+	lists, err := cluster.As[traits.PeerListReporter](c)
+	return err == nil && lists.PeerListsDiffer()
+}
+
+// peerListHint returns a note that advises confirming a violation on another runtime, or nothing. A correct store may
+// fail if its nodes disagree on each other's addresses, for example if it hashes them to place its keys.
+func (t Test) peerListHint(v checker.Verdict) []string {
+	if !t.PeerListsDiffer || v.Status != checker.Invalid {
+		return nil
+	}
+	return []string{"Each node listened on its own entry in the list of peers, where the others had the address of its " +
+		"proxy. If the store identifies its nodes by their addresses, confirm this with --runtime sim or docker."}
+}
