@@ -13,7 +13,7 @@ $(foreach name,$(IGNORED),$(warning warning: $(name) has no effect on this comma
 endif
 
 ##@ For maintainers: lint and release
-.PHONY: lint api-check release-check package
+.PHONY: lint release-check package
 
 STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
 # The simulation's test programs, which ./... leaves out.
@@ -30,10 +30,6 @@ lint: ## gofmt, go vet and staticcheck; flake8 and mypy for Python
 	go run ./internal/dev/overlaylint "$$(go tool -n $(STATICCHECK))"
 	flake8 --max-line-length 100 examples/python docs/course/raft
 	for folder in examples/python docs/course/raft; do mypy --strict --cache-dir /dev/null $$folder/*.py || exit 1; done
-
-api-check: ## compare every importable package with every release (docs/compatibility.md)
-	go test -C internal/dev/released/api .
-	go run -C internal/dev/released/api .
 
 release-check: ## what .ci/run leaves out: other platforms and Go releases, packages, installs, long searches
 	.ci/release-check
