@@ -23,7 +23,7 @@ import (
 )
 
 // releasesWithScenarios have stored a scenario and a list of known failures.
-var releasesWithScenarios = []string{"079ccbc7", "ac84d271", "1079166e", "2f1d6f80"}
+var releasesWithScenarios = []string{"079ccbc7", "ac84d271", "1079166e", "2f1d6f80", "fe179104"}
 
 func TestAReleasedScenarioMeansTheSame(t *testing.T) {
 	for _, release := range releasesWithScenarios {
@@ -38,7 +38,8 @@ func requireSameScenario(t *testing.T, release string) {
 
 	s := r.Scenario
 	require.Equal(t, "durability: missing writes, across a power cut", s.Failure)
-	fired := map[string]string{"1079166e": "1.1=10", "2f1d6f80": "1.1=10"} // the earlier releases did not count it
+	// The earlier releases did not count the firings.
+	fired := map[string]string{"1079166e": "1.1=10", "2f1d6f80": "1.1=10", "fe179104": "1.1=10"}
 	require.Equal(t, harness.Replays{Tries: 10, Found: 10, Fired: fired[release]}, s.Before)
 	require.Equal(t, "5s with power", s.String())
 	require.Equal(t, []string{"defect=unsynced"}, s.Test.Set)

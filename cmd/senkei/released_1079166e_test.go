@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -56,12 +55,11 @@ func TestAScenarioWithALongDelayFailsUntilItsBugIsFixed(t *testing.T) {
 	t.Chdir("relay")
 	require.NoError(t, os.WriteFile("old.yaml", scenario, 0o644))
 
-	require.Contains(t, requireExit(t, cli.ExitInvalid, "replay", "old.yaml"), "the failure is not fixed")
-	require.Contains(t, requireExit(t, 0, "replay", "old.yaml", "--set=defect=none"), "the fix is confirmed")
+	require.Contains(t, requireExit(t, cli.ExitInvalid, "replay", "old.yaml"), "this build has the failure")
 
-	// Release 7 skipped a delay this long, so its rate says nothing about runs that have it.
-	text := regexp.MustCompile("checksum: .*\n").ReplaceAllString(string(scenario), "")
-	text += "- {at: 3s, for: 100ms, fault: delay, targets: [n2], delay: 30s}\n"
-	require.NoError(t, os.WriteFile("skipped.yaml", []byte(text), 0o644))
-	require.Contains(t, requireExit(t, cli.ExitUnknown, "replay", "skipped.yaml", "--set=defect=none"), "cannot run as it was recorded")
+	// The file has no version, so its rate counts only once it has been measured again.
+	unconfirmed := requireExit(t, cli.ExitUnknown, "replay", "old.yaml", "--set=defect=none")
+	require.Contains(t, strings.Join(strings.Fields(unconfirmed), " "), "senkei replay old.yaml --save")
+	requireExit(t, 0, "replay", "old.yaml", "--save", "old.yaml")
+	require.Contains(t, requireExit(t, 0, "replay", "old.yaml", "--set=defect=none"), "the fix is confirmed")
 }

@@ -54,6 +54,7 @@ var releasedRuns = map[string]map[string]int{
 		"relay/runs/skipped":      0,
 		"relay/runs/transactions": 0,
 	},
+	"fe179104": {"runs/lost": 1, "runs/default": 0, "runs/plan-2": 1},
 }
 
 func TestReleasedRunsKeepTheirResults(t *testing.T) {
@@ -108,12 +109,14 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
 		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
 		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsSimulation},
-		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsSimulation},
+		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "this build has the failure", needsSimulation},
 		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
 		{"1079166e", ".", "replay runs/explained", "INVALID", needsSimulation},
 		{"1079166e", "node", "replay lost", "repeated exactly", needsPython},
 		{"2f1d6f80", ".", "replay runs/lost", "INVALID", needsSimulation},
-		{"2f1d6f80", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsSimulation},
+		{"2f1d6f80", ".", "replay scenario.yaml --seeds 3", "this build has the failure", needsSimulation},
+		{"fe179104", ".", "replay runs/lost", "INVALID", needsSimulation},
+		{"fe179104", ".", "replay scenario.yaml --seeds 3", "10 of 10 failed before, 3 of 3 now", needsSimulation},
 	} {
 		t.Run(c.release+" "+c.command, func(t *testing.T) {
 			c.needs(t)

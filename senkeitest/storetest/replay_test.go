@@ -3,6 +3,9 @@
 package storetest_test
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,4 +21,26 @@ func TestAScenarioFailsUntilItsBugIsFixed(t *testing.T) {
 	storetest.Replay(f, "testdata/unsynced.yaml")
 	require.Contains(t, f.text, "the failure is not fixed")
 	storetest.Replay(t, "testdata/unsynced.yaml", "defect=none")
+}
+
+func TestAScenarioWithoutAVersionConfirmsNoFix(t *testing.T) {
+	testlevel.Slow(t, testlevel.Build)
+	t.Setenv("TMPDIR", t.TempDir()) // for the failed run
+
+	saved, err := os.ReadFile("testdata/unsynced.yaml")
+	require.NoError(t, err)
+	testdata, err := filepath.Abs("testdata")
+	require.NoError(t, err)
+	text := strings.NewReplacer("version: fe179104\n", "", "system: ", "system: "+testdata+"/").Replace(string(saved))
+	file := filepath.Join(t.TempDir(), "old.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+
+	broken := &failureLog{TB: t}
+	storetest.Replay(broken, file)
+	require.Contains(t, broken.text, "INVALID")
+
+	fixed := &failureLog{TB: t}
+	storetest.Replay(fixed, file, "defect=none")
+	require.Contains(t, fixed.text, "UNKNOWN: no fix is confirmed")
+	require.Contains(t, fixed.text, "--save")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/fingerprint"
 	"senkei/internal/extras/replay/proof"
@@ -150,9 +151,15 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within ti
 
 	// Further tries are only added to a baseline, so it keeps the version that began it.
 	version := s.options.Version
-	if isUsable && kept.Before.Found > 0 {
+	switch {
+	case t.Before.Found == 0:
+	case kept.Version == "":
+		// Faults and rules have changed since scenarios had no version, so a pass may be due to Senkei and not to a fix.
+		t.Outdated, t.Before = t.Before, harness.Replays{}
+		t.MeasureCommand = measureCommand(r)
+	default:
 		version = kept.Version
-		s.allowForVersion(t, kept)
+		t.Caveats = s.versionCaveats(version)
 	}
 	t.SaveBaseline = func(spec experiment.Spec, baseline harness.Replays) error {
 		return r.KeepScenario(spec, baseline, version)
@@ -185,6 +192,28 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within ti
 	}
 	t.Spec, err = proof.WholeScenario(s.Recorded)
 	return err
+}
+
+// measureCommand returns the command that measures the scenario of r, and stores its rate.
+func measureCommand(r *recording.Recording) string {
+	command := cmdline.Senkei("replay", r.Name())
+	if r.Scenario != nil {
+		return command.Flag("save", r.Name()).String()
+	}
+	if r.Kind == recording.Live {
+		return command.Flag("save", "scenario.yaml").String()
+	}
+	return command.Flag("seeds", true).String()
+}
+
+// versionCaveats returns a warning if another version of Senkei recorded the failure. It returns none if either
+// version is unknown, as it is in a Go test.
+func (s *Session) versionCaveats(recordedBy string) []string {
+	if recordedBy == "" || s.options.Version == "" || recordedBy == s.options.Version {
+		return nil
+	}
+	return []string{"Senkei " + recordedBy + " recorded this failure, and its scenario may run differently now. " +
+		"These passes prove a fix only if the store without the fix still fails with this version."}
 }
 
 // withNewOperations turns the spec that repeats a run on real nodes into one whose workload draws the operations. That run

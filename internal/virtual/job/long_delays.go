@@ -17,17 +17,17 @@ const earlierProbeWait = 4300 * time.Millisecond
 // The exception is a schedule with a delay that those releases could not confirm. They healed it at once, so it held no
 // packets. Now it comes into force, and would block its links long after the healing.
 func KeepsLongDelays(t harness.Test, faults nemesis.Schedule) bool {
-	return !t.SeededTimers && !slices.ContainsFunc(faults, WasUnconfirmable)
+	return !t.SeededTimers && !slices.ContainsFunc(faults, wasUnconfirmable)
 }
 
-// WasUnconfirmable reports whether a step delays all packets for longer than release 7 waited to confirm it.
-func WasUnconfirmable(step nemesis.Step) bool {
-	traffic := TrafficOf(step.Fault)
+// wasUnconfirmable reports whether a step delays all packets for longer than release 7 waited to confirm it.
+func wasUnconfirmable(step nemesis.Step) bool {
+	traffic := trafficOf(step.Fault)
 	return time.Duration(traffic.Delay-traffic.Jitter) > earlierProbeWait
 }
 
-// TrafficOf returns the delay, the jitter and the bandwidth of a fault. They are zero if it does not shape links.
-func TrafficOf(fault nemesis.Fault) nemesis.Traffic {
+// trafficOf returns the delay, the jitter and the bandwidth of a fault. They are zero if it does not shape links.
+func trafficOf(fault nemesis.Fault) nemesis.Traffic {
 	switch f := fault.(type) {
 	case nemesis.Traffic:
 		return f

@@ -3,6 +3,7 @@ failure: "durability: missing writes, across a power cut"
 before:
   tries: 10
   found: 10
+version: fe179104
 checksum: crc-e803492e
 settings:
   clients: 10

@@ -186,6 +186,9 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	mayBeFailingBuild := r.Repeat == nil || r.Repeat.CameBack
 	switch other := r.OtherExample(); {
 	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
+	case r.IsMeasurement && r.Before.Found > 0 && run.Scenario != nil:
+		v.Add(verdict.RankEssential, "The file has no `version`, so it confirms no fix until it is saved with a new rate.")
+		v.AddCode(verdict.RankLink, "Save it", replayOnSameStore(cmd, run.Name()).Flag("save", run.Name()).String())
 	case r.IsMeasurement && r.Before.Found > 0:
 		addBaseline(v, r)
 		v.AddCode(verdict.RankLink, "After the fix", again.String())
@@ -197,7 +200,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 		addKnownAdvice(v, cmd, run, r.Unlisted())
 	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
 		v.Add(verdict.RankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
-	case conclusion.Status == checker.Unknown && r.RunsDifferently(): // the reason gives the next step
+	case conclusion.Status == checker.Unknown && r.IsOutdated(): // the reason gives the next step
 	case conclusion.Status == checker.Unknown && r.MayHideFailure():
 		v.Add(verdict.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
 	case conclusion.Status == checker.Unknown && r.LacksAttack():
@@ -311,10 +314,10 @@ func (f *replayFlags) checkSave(run *recording.Recording) error {
 	return nil
 }
 
-// saveScenario writes the run's scenario to the file of --save, if its rate is known.
+// saveScenario writes the run's scenario to the file of --save, if its rate and the version that measured it are known.
 func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording) (saved bool, _ error) {
 	s, err := run.KeptScenario()
-	if err != nil || s == nil || s.Before.Found == 0 {
+	if err != nil || s == nil || s.Before.Found == 0 || s.Version == "" {
 		return false, err
 	}
 	if err := f.checkSave(run); err != nil { // again, because the trial may have taken minutes

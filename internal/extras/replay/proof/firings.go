@@ -75,11 +75,6 @@ func firingsOf(baseline harness.Replays, faults nemesis.Schedule) firings {
 	return f
 }
 
-// HasFired reports whether a step, counted from 1, took effect in any try of the baseline.
-func HasFired(baseline harness.Replays, faults nemesis.Schedule, step int) bool {
-	return firingsOf(baseline, faults)[firing{step, 1}] > 0
-}
-
 // assumedFirings stands in for the counts that earlier releases did not store. It says that each step fired once in each
 // failure. Of a scene it takes only the first fault, because the others may depend on how that went.
 func assumedFirings(failures int, faults nemesis.Schedule) firings {

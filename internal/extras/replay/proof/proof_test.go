@@ -362,21 +362,22 @@ func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) 
 	}
 }
 
-func TestAPassUnderOtherFaultsConfirmsNothing(t *testing.T) {
-	differingOnceIn := func(seeds uint64) Trial {
-		return Trial{Before: harness.Replays{Tries: 10, Found: 10}, Difference: func(run *experiment.Run) (string, error) {
-			if run.Spec.Test.Seed%seeds == 0 {
-				return "step 1 was shorter", nil
-			}
-			return "", nil
-		}}
+func TestAnOutdatedBaselineConfirmsNoFixUntilItIsMeasuredAgain(t *testing.T) {
+	var saved harness.Replays
+	outdated := Trial{
+		Outdated: harness.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml",
+		SaveBaseline: func(_ experiment.Spec, baseline harness.Replays) error {
+			saved = baseline
+			return nil
+		},
 	}
 
-	r := run(t, differingOnceIn(1), Limits{}, pass)
+	r := run(t, outdated, Limits{}, pass)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
-	require.Contains(t, r.Verdict().Reason, "cannot run as it was recorded")
-	require.Contains(t, r.Doubts()[0], "step 1 was shorter")
+	require.Contains(t, r.Verdict().Reason, outdated.MeasureCommand)
+	require.Greater(t, len(r.Tries), 100, "a rare failure gets enough tries to come back")
+	require.Zero(t, saved)
 
-	require.Equal(t, checker.Invalid, run(t, differingOnceIn(1), Limits{}, same).Verdict().Status)
-	require.Equal(t, checker.Valid, run(t, differingOnceIn(15), Limits{}, pass).Verdict().Status)
+	require.Equal(t, checker.Invalid, run(t, outdated, Limits{}, same).Verdict().Status)
+	require.Equal(t, checker.Valid, run(t, Trial{Before: saved}, Limits{}, pass).Verdict().Status)
 }

@@ -33,7 +33,7 @@ type Result struct {
 	faults         nemesis.Schedule
 	fired          firings // in the tries that Now.Tries counts
 	untriedPlaces  string  // a sentence, if Places is incomplete
-	difference     string  // the latest [Trial.Difference]
+	measureCommand string  // see [Trial.MeasureCommand]
 }
 
 // all returns the tries, the samples and the places, and last the try of the recorded seed unless that passed.
@@ -117,9 +117,9 @@ func (r *Result) doubt() string {
 		return "The replay was interrupted."
 	case undecided > 0:
 		return textfmt.Count(undecided, "run") + " stayed undecided."
-	case r.RunsDifferently():
-		return "The scenario cannot run as it was recorded. Find the failure again with this version of Senkei, " +
-			"and test the fix with that run."
+	case r.IsOutdated():
+		return "The scenario has no `version`, so an earlier release measured its rate, under other rules. " +
+			"To measure it again, run this on the build without the fix: " + r.measureCommand
 	case r.LacksAttack():
 		return cmp.Or(r.untriedPlaces, r.missingStep())
 	case r.Starves():
@@ -141,8 +141,8 @@ func (r *Result) doubt() string {
 	return ""
 }
 
-// RunsDifferently reports whether too many tries tested too little, and a [Trial.Difference] is among the causes.
-func (r *Result) RunsDifferently() bool { return r.difference != "" && r.Starves() }
+// IsOutdated reports whether the scenario has only a [Trial.Outdated] baseline.
+func (r *Result) IsOutdated() bool { return r.measureCommand != "" && r.Before.Found == 0 }
 
 // LacksAttack reports whether there were enough passes for a confirmation, but they did not repeat the baseline's attack.
 func (r *Result) LacksAttack() bool {

@@ -54,9 +54,10 @@ type Trial struct {
 	// Bug names the built-in bug of the recorded run, if this build has it too. No fix is then confirmed.
 	Bug string
 
-	// Difference, if set, says how the faults of a run differed from those under which the baseline was measured, or
-	// returns "". If a run with a difference passes, it counts as one that tested too little.
-	Difference func(*experiment.Run) (string, error)
+	// Outdated is a stored baseline that cannot confirm a fix, because an unknown version of Senkei measured it. It only
+	// says how many tries the failure may need. MeasureCommand is the command line that replaces it.
+	Outdated       harness.Replays
+	MeasureCommand string
 	// Caveats holds warnings that go with a confirmation.
 	Caveats []string
 
@@ -101,7 +102,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
-		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug,
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug, measureCommand: t.MeasureCommand,
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.
@@ -245,9 +246,6 @@ func (p *player) count(ctx context.Context, run *experiment.Run) error {
 func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error) {
 	err := p.Loop.KeepIfCrossCheckFailed(ctx, run)
 	try := newTry(run, p.Target)
-	if err == nil && try.Outcome == tally.Passed {
-		try, err = p.discountIfDifferent(run, try)
-	}
 
 	kind := tryKind{try.Outcome, try.Signature}
 	if err == nil && try.Outcome != tally.Passed && !slices.Contains(p.examples, kind) {
@@ -258,21 +256,6 @@ func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error)
 		}
 	}
 	return try, err
-}
-
-// discountIfDifferent returns the try of a run that has passed. That try tested too little if the run has a
-// [Trial.Difference].
-func (p *player) discountIfDifferent(run *experiment.Run, pass Try) (Try, error) {
-	if p.Difference == nil {
-		return pass, nil
-	}
-	difference, err := p.Difference(run)
-	if difference == "" {
-		return pass, err
-	}
-
-	p.result.difference = difference
-	return Try{Dir: pass.Dir, Seed: pass.Seed, Outcome: tally.Starved, Reason: difference}, err
 }
 
 // triesLeft returns how many more tries the result needs at least.
@@ -291,6 +274,8 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 		return 0
 	case t.IsFailingBuild:
 		return baselineFailures - r.Now.Found
+	case r.IsMeasurement && t.Outdated.Found > 0:
+		return max(triesMin, triesNeeded(t.Outdated, luckWanted)) - played
 	case r.IsMeasurement: // no number of passes could confirm a fix
 		return triesMin - played
 	case r.Now.Found >= relapsesMax:

@@ -330,11 +330,16 @@ func isSameStore(a, b string) bool {
 }
 
 // KeepScenario keeps spec with the run as the scenario of its failure, together with a baseline and the version of Senkei
-// that measured it. It does nothing for a scenario's own file, which never changes, or without a try.
+// that measured it. It does nothing without a try. A scenario's own file does not change: only r.Scenario gets the baseline.
 func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays, version string) error {
-	if r.Scenario != nil || before.Tries == 0 {
+	if before.Tries == 0 {
 		return nil
 	}
+	if r.Scenario != nil {
+		r.Scenario.Before, r.Scenario.Version = before, version
+		return nil
+	}
+
 	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, Spec: spec}
 	return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
 }
