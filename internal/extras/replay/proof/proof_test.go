@@ -363,21 +363,14 @@ func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) 
 }
 
 func TestAnOutdatedBaselineConfirmsNoFixUntilItIsMeasuredAgain(t *testing.T) {
-	var saved harness.Replays
-	outdated := Trial{
-		Outdated: harness.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml",
-		SaveBaseline: func(_ experiment.Spec, baseline harness.Replays) error {
-			saved = baseline
-			return nil
-		},
-	}
+	outdated := Trial{Outdated: harness.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml"}
 
 	r := run(t, outdated, Limits{}, pass)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 	require.Contains(t, r.Verdict().Reason, outdated.MeasureCommand)
 	require.Greater(t, len(r.Tries), 100, "a rare failure gets enough tries to come back")
-	require.Zero(t, saved)
 
-	require.Equal(t, checker.Invalid, run(t, outdated, Limits{}, same).Verdict().Status)
-	require.Equal(t, checker.Valid, run(t, Trial{Before: saved}, Limits{}, pass).Verdict().Status)
+	measured := run(t, outdated, Limits{}, same)
+	require.Equal(t, checker.Invalid, measured.Verdict().Status)
+	require.Equal(t, checker.Valid, run(t, Trial{Before: measured.Before}, Limits{}, pass).Verdict().Status)
 }
