@@ -38,10 +38,13 @@ func Queue() Workload {
 type refilledQueue struct {
 	queue keyGenerator
 	owed  int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
+	// isStuck is set while the latest enqueue was not acknowledged. The queue may be full, or a node may serve only
+	// dequeues, so those must go on.
+	isStuck bool
 }
 
 func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
-	if q.owed > 0 {
+	if q.owed > 0 && !q.isStuck {
 		readShare = noReads
 	}
 	return q.queue.next(rng, c, readShare)
@@ -53,7 +56,9 @@ func (q *refilledQueue) done(op history.Op) {
 	switch {
 	case op.In.F == history.Dequeue && op.Outcome == history.Unknown:
 		q.owed++
-	case op.In.F == history.Enqueue && op.Outcome == history.OK && q.owed > 0:
-		q.owed--
+	case op.In.F == history.Enqueue && op.Outcome == history.OK:
+		q.owed, q.isStuck = max(0, q.owed-1), false
+	case op.In.F == history.Enqueue:
+		q.isStuck = true
 	}
 }

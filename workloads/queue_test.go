@@ -22,10 +22,8 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 		{name: "refused", refill: true, dequeue: history.Failed},
 		{name: "answered", refill: true, dequeue: history.OK},
 		{name: "without the option", dequeue: history.Unknown},
-		{
-			name: "only an acknowledged enqueue counts", refill: true, dequeue: history.Unknown,
-			enqueues: []history.Outcome{history.Failed, history.Unknown}, want: 5,
-		},
+		{name: "the queue is full", refill: true, dequeue: history.Unknown, enqueues: []history.Outcome{history.OK, history.Failed}, want: 2},
+		{name: "enqueues time out", refill: true, dequeue: history.Unknown, enqueues: []history.Outcome{history.Unknown}, want: 1},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			// By themselves, these clients would only dequeue.
@@ -52,4 +50,21 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 			require.Equal(t, test.want, enqueued)
 		})
 	}
+}
+
+func TestAQueueIsRefilledOnceItAcceptsElementsAgain(t *testing.T) {
+	q := refilledQueue{queue: readOrUpdate(history.Dequeue, func(*rand.Rand) history.Input {
+		return history.Input{F: history.Enqueue}
+	})}
+	rng := rand.New(rand.NewPCG(1, 1))
+	after := func(f history.Func, outcome history.Outcome) history.Func {
+		q.done(history.Op{In: history.Input{F: f}, Outcome: outcome})
+		return q.next(rng, Client{}, allReads).F
+	}
+
+	require.Equal(t, history.Enqueue, after(history.Dequeue, history.Unknown))
+	require.Equal(t, history.Dequeue, after(history.Enqueue, history.Unknown))
+	require.Equal(t, history.Dequeue, after(history.Dequeue, history.Unknown))
+	require.Equal(t, history.Enqueue, after(history.Enqueue, history.OK), "one of two elements is still owed")
+	require.Equal(t, history.Dequeue, after(history.Enqueue, history.OK))
 }
