@@ -32,6 +32,7 @@ func readOf(value string, after int) string {
 
 func TestALossIsShownByTheLastLostWrite(t *testing.T) {
 	register, set := linearizable.Of(models.Register{}), linearizable.Of(models.Set{})
+	counter := linearizable.Of(models.Counter{})
 	for _, c := range []struct {
 		says     string
 		property checker.Keyed
@@ -57,6 +58,13 @@ func TestALossIsShownByTheLastLostWrite(t *testing.T) {
 		{"an unanswered write was the last to be seen", register,
 			changes("write", 1, 2) + readOf("2", 1) + "+1 p2 write 3\n" + readOf("3", 1) + readOf("null", 2000),
 			checker.LostForGood, "write 2, read → 2, read → nothing"},
+		{"a counter that was reset, and counts on", counter,
+			changes("add", 1, 4) + readOf("10", 1) + readOf("0", 500) + changes("add", 5, 5) + readOf("5", 1) +
+				changes("add", 10, 10) + readOf("15", 1) + readOf("15", 2000),
+			checker.LostForGood, "add 4, read → 10, read → 0"},
+		{"a counter that lost an add before anybody saw it", counter,
+			changes("add", 1, 2) + readOf("3", 1) + changes("add", 4, 4) + readOf("3", 500) + changes("add", 4, 4) + readOf("7", 2000),
+			checker.LostForGood, "add 4, add 4, read → 3"},
 		{"a recent write does not weaken the verdict", register, changes("write", 1, 3) + "+2000 p0 write 4\n+1 p0 =\n" + readOf("1", 1),
 			checker.LostForGood, "write 3, write 3, read → 1"},
 	} {

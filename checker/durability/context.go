@@ -41,12 +41,7 @@ func (l *lossFinder) findGap(write history.Op, excused []history.Op) gap {
 	reads := append(l.readsAfter(write), l.finalRead)
 	misses := func(read history.Op) bool { return l.misses(read, write) }
 
-	missed, ok := 0, true
-	if l.Lag > 0 {
-		missed, ok = scanForFirstMiss(reads, misses)
-	} else {
-		missed = bisectFirstMiss(reads, misses)
-	}
+	missed, ok := l.findFirstMiss(reads, misses)
 	switch {
 	case l.doubt || !ok:
 		return gap{write: write, seen: write, missed: l.finalRead}
@@ -74,6 +69,14 @@ func (l *lossFinder) misses(read, write history.Op) bool {
 		return l.lacks(read)(write)
 	}
 	return l.checkWithRead(read).Status == checker.Invalid
+}
+
+// findFirstMiss returns the index of the read from which all reads miss a write. ok is false if the search gave up.
+func (l *lossFinder) findFirstMiss(reads []history.Op, misses func(history.Op) bool) (index int, ok bool) {
+	if l.Lag > 0 {
+		return scanForFirstMiss(reads, misses)
+	}
+	return bisectFirstMiss(reads, misses), true
 }
 
 // bisectFirstMiss returns the index of the first read that misses the write, given that all later ones do too. Each
@@ -127,7 +130,7 @@ func (g gap) describeCauses(h history.History, nodes []history.NodeID, finalRead
 		// The faults count from an earlier change of leader, if there was one. Some may have ended before the gap.
 		period := "between"
 		if len(between) > len(h.During(g.seen.Invoke, g.missed.Complete)) {
-			period = "since that election"
+			period = fmt.Sprintf("since %s was elected", leadersDuring(h.Leaders, from+1, from)[0])
 		}
 		sentences = append(sentences, "In force "+period+": "+g.listFaults(h, between, nodes)+".")
 	}

@@ -47,7 +47,7 @@ func TestAFaultThatEndedBeforeTheWriteIsNotInForceBetween(t *testing.T) {
 	h := parseHistory(t, "+0 leads n3\n+100 cut early\n+1 leads n4\n+100 healed\n+1000 p1 write 1\n+1 p1 =\n"+
 		"+2000 p3 read\n+1 p3 = null\n")
 	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nil, checker.Limits{})
-	require.Contains(t, strings.Join(v.Because(), " "), "In force since that election: partition early")
+	require.Contains(t, strings.Join(v.Because(), " "), "In force since n4 was elected: partition early")
 }
 
 func TestALongListOfFaultsKeepsTheWidest(t *testing.T) {

@@ -173,6 +173,10 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 	if l.wasFound = l.arrival != nil; !l.wasFound {
 		l.arrival = l.inferArrival(g.write, lost)
 	}
+	if fall, ok := l.findFall(); ok {
+		g, onset = fall, fall
+	}
+
 	core.Sentences = slices.Concat(
 		l.describeLost(g), l.countLost(lost, isPartial), g.describeCauses(l.history, l.Nodes, l.finalRead))
 	core.Named = slices.Compact([]history.Op{g.write, g.seen, g.missed, l.finalRead})

@@ -134,7 +134,7 @@ var claims = []struct {
 	{regexp.MustCompile(valuePattern + `, which no operation had stored`), (*page).isNeverWritten},
 	{regexp.MustCompile(`(n\d+) answered no read since then`), (*page).isUnasked},
 	{regexp.MustCompile(`No fault was in force`), (*page).isCalm},
-	{regexp.MustCompile(`In force (?:between|since that election|earlier, since the write): (.*)\.$`), (*page).hasFaults},
+	{regexp.MustCompile(`In force (?:between|since \S+ was elected|earlier, since the write): (.*)\.$`), (*page).hasFaults},
 	{regexp.MustCompile(`(n\d+)(?: took over|, which had taken over from \w+|, which .* elected again) at ([\d.]+ s)`), (*page).isElected},
 }
 
