@@ -58,8 +58,15 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 	}
 	d.reconcile(slices.DeleteFunc(slices.Clone(results), func(r *illegalResult) bool { return r == nil }))
 
+	// A read that misses a write across a crash may be stale, or show a loss. If the store is known to have stale reads,
+	// and no loss is proved, that read must not give the run its first signature.
+	hasStaleRead := slices.ContainsFunc(results, func(r *illegalResult) bool { return r != nil && r.Signature.Symptom == StaleRead })
+	var possibleLosses Failures
+
 	for i, v := range others {
 		switch {
+		case results[i] != nil && hasStaleRead && results[i].Signature.IsOf(Durability):
+			possibleLosses = append(possibleLosses, results[i].Failure)
 		case results[i] != nil:
 			all = all.With(results[i].Failure)
 		case d.explained[checker.CoreOf(v.Evidence)]:
@@ -71,7 +78,7 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 			all = all.With(Failure{Signature: s, Reason: v.Reason, Incidental: len(all) > 0})
 		}
 	}
-	return all
+	return all.With(possibleLosses...)
 }
 
 // violations returns the invalid verdicts that merge no others.

@@ -92,6 +92,13 @@ func TestFailuresOfAHistory(t *testing.T) {
 			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), write(12, "a", "3"), read(30, "a", "3")}},
 			[]string{powerLoss},
 		},
+		"a certain stale read comes before a possible loss": {
+			[][]history.Op{
+				{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), write(12, "a", "3"), read(30, "a", "3")},
+				{write(3, "b", "4"), write(4, "b", "5"), read(5, "b", "4"), read(31, "b", "5")},
+			},
+			[]string{stale, powerLoss},
+		},
 		"a write that shows later was not missing": {
 			[][]history.Op{{write(1, "a", "1"), write(2, "a", "2"), read(11, "a", "1"), read(30, "a", "2")}},
 			[]string{stale},
