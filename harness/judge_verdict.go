@@ -52,6 +52,7 @@ func (j *runJudge) check(
 	r.DeletesAreApart = slices.Contains(t.With, history.Delete) && !t.guarantees().IsWeak()
 	for i, fault := range h.Faults {
 		h.Faults[i].Text = violation.PlainCrash(fault.Text)
+		h.Faults[i].StaysDown = t.Crash == CrashStop && promise.IsCrash(fault.Kind, t.Defined)
 	}
 
 	if unknown, hasFailed := t.infrastructureFailure(); hasFailed {

@@ -79,6 +79,9 @@ type Span struct {
 	// events for the start of the injection ("begin") and for its confirmation ("inject").
 	Seen   int
 	SeenAt time.Duration
+	// StaysDown is set for a crash whose end restarted no node, as under the promise crash-stop. Only the harness knows
+	// that: no file of a history records it.
+	StaysDown bool
 }
 
 // aim holds the Targets and Links of a Span.

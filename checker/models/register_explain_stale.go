@@ -244,7 +244,7 @@ func (e explanation) describeOverwrite(
 }
 
 // describePresence returns a clause that cites op as evidence that the register held v. The clause is op's
-// request, followed by "had been acknowledged", "had returned it" or "had found it".
+// request, followed by "had been acknowledged", "had returned it" or "had been refused because it found v".
 func (e explanation) describePresence(op history.Op, v history.Value) string {
 	switch _, stored := storedValue(op); {
 	case stored:
@@ -252,7 +252,7 @@ func (e explanation) describePresence(op history.Op, v history.Value) string {
 	case op.In.F == history.Read:
 		return fmt.Sprintf("%s had returned it", op.Request())
 	default:
-		return fmt.Sprintf("%s had found it", op.Request())
+		return fmt.Sprintf("%s had been refused because it found %s", op.Request(), v)
 	}
 }
 
@@ -280,9 +280,14 @@ func (e explanation) explainReappearance() *narrative {
 	if found[0] == history.Absent {
 		rule = "no operation had deleted the key, so it cannot be empty again"
 	}
-	return tell(
-		fmt.Sprintf("%s was there, then %s, and then %s again, as %s show one after the other",
-			found[0], found[1], found[2], textfmt.Enumerate(who[:])),
-		rule,
-	)
+
+	// The request of a refused compare-and-set does not show the value that it found.
+	course := fmt.Sprintf("%s was there, then %s, and then %s again, as %s show one after the other",
+		found[0], found[1], found[2], textfmt.Enumerate(who[:]))
+	for i, op := range e.essential {
+		if isRefusedCAS(&op) {
+			course += fmt.Sprintf("; %s was refused because it found %s", who[i], found[i])
+		}
+	}
+	return tell(course, rule)
 }

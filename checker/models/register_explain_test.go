@@ -173,10 +173,11 @@ func TestExplanationNamesActiveFaults(t *testing.T) {
 	}{
 		"no fault at all":    {write + begin + end, nil},
 		"in force":           {write + inject + begin + heal + end, []string{"The fault 'kill n2' began 4 ms before the read."}},
-		"healed":             {write + inject + heal + begin + end, []string{"The nemesis began to undo the fault 'kill n2' 1 ms before the read."}},
+		"healed":             {write + inject + heal + begin + end, []string{"The fault 'kill n2' ended 1 ms before the read."}},
+		"restarted":          {write + strings.Replace(inject, `"phase"`, `"targets":["n2"],"phase"`, 1) + heal + begin + end, []string{"n2 restarted 1 ms before the read, after the fault 'kill n2'."}},
 		"begun while open":   {write + begin + late + end, []string{"The pause began 500 µs after the read did."}},
 		"seen in force late": {write + strings.Replace(inject, `"inject"`, `"begin"`, 1) + begin + end + strings.Replace(inject, "1000000", "9000000", 1), []string{"The fault 'kill n2' began 4 ms before the read, and was still being injected."}},
-		"healed earlier":     {inject + heal + write + begin + end, []string{"The nemesis began to undo the fault 'kill n2' 1 ms before the read."}},
+		"healed earlier":     {inject + heal + write + begin + end, []string{"The fault 'kill n2' ended 1 ms before the read."}},
 		"later":              {write + begin + end + late, []string{"No fault was in force at that time."}},
 		"without any times":  {write + `{"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject"}` + "\n" + `{"process":5,"type":"invoke","f":"read","key":"x","value":null}` + "\n" + end, []string{"The kill began before the read."}},
 	} {

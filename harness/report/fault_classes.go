@@ -75,6 +75,12 @@ var faultLooks = map[string]faultLook{
 	"clients": {classOther, "no clients"},
 }
 
+// pendingLabels holds the words for a node that a fault is about to stop, by the word for one that it has stopped.
+var pendingLabels = map[string]string{
+	"killed": "being killed", "power cut": "losing power", "terminated": "terminating", "crashed": "about to crash",
+	"paused": "being paused",
+}
+
 // lookOf returns the appearance of a kind of fault.
 func (r Report) lookOf(kind string) faultLook {
 	if slices.Contains(r.CrashKinds, kind) {

@@ -229,6 +229,20 @@ func TestAFaultKeepsItsOrderAmongOperationsOfTheSameTime(t *testing.T) {
 	require.Less(t, pause.X+pause.W, view.Bars[2].X)
 }
 
+func TestANodeThatStillAnswersIsOnlyBeingKilled(t *testing.T) {
+	for confirmed, want := range map[int]string{0: "killed", 9: "being killed"} {
+		r := byHand()
+		for i := range r.History.Ops {
+			op := &r.History.Ops[i]
+			op.Node, op.Invoke, op.Complete = "n1", op.Invoke+1, op.Complete+1
+		}
+		r.History.Faults = []history.Span{{Kind: "kill", Targets: `["n1"]`, Seen: confirmed, To: 10}}
+		checker.CoreOf(r.Verdict.Evidence).Culprit = r.History.Ops[2]
+
+		require.Equal(t, want, viewsOf(r).View.Lanes[0].Stripes[0].Label)
+	}
+}
+
 func TestAViolationInALargeClusterDrawsTheNodesThatMatter(t *testing.T) {
 	r := staleRead()
 	for i := 6; i <= 40; i++ {

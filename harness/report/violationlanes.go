@@ -149,6 +149,11 @@ func (v *viewBuilder) drawStripe(l lane, s stripe, y float64) viewStripe {
 	}
 	v.HasPale = v.HasPale || d.SolidW < d.W
 
+	// The label stands where the stripe begins. If the fault had yet to take effect there, the node may still answer.
+	if pending, ok := pendingLabels[s.Labels[0]]; ok && seen-from >= laneTextWidth(s.Labels[0]) {
+		s.Labels = []string{pending}
+	}
+
 	d.Label, d.LabelX = fittingLabel(s, d.W-2*padding), d.X+padding
 	if d.Label != "" {
 		d.LabelW = laneTextWidth(d.Label) + 2*padding - 2

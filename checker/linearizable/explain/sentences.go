@@ -68,13 +68,36 @@ func AboutFaults(e checker.Core) []string {
 		}
 	}
 	if last != nil {
-		sentences = append(sentences, fmt.Sprintf("The nemesis began to undo the %s %s the %s.",
-			faultName(*last), textfmt.RelativeTime(e.Culprit.Start-last.End, "before"), e.Culprit.In.F.Noun()))
+		sentences = append(sentences, describeHealing(*last, e.Culprit))
 	}
 	if len(sentences) == 0 {
 		return []string{"No fault was in force at that time."}
 	}
 	return sentences
+}
+
+// recoveryVerbs says what the targets of a kind of fault do when it is healed.
+var recoveryVerbs = map[string]string{
+	"kill": "restarted", "terminate": "restarted", "crash": "restarted", "power": "restarted", "pause": "resumed",
+}
+
+// describeHealing returns a sentence on the end of a fault whose healing began before the culprit.
+func describeHealing(s history.Span, culprit history.Op) string {
+	var nodes []string
+	for target := range s.Targets.Elements() {
+		name, _ := target.Text()
+		nodes = append(nodes, name)
+	}
+
+	when := textfmt.RelativeTime(culprit.Start-s.End, "before") + " the " + culprit.In.F.Noun()
+	switch verb := recoveryVerbs[s.Kind]; {
+	case s.StaysDown:
+		return fmt.Sprintf("The targets of the %s were still down.", faultName(s))
+	case verb != "" && len(nodes) > 0:
+		return fmt.Sprintf("%s %s %s, after the %s.", textfmt.Enumerate(nodes), verb, when, faultName(s))
+	default:
+		return fmt.Sprintf("The %s ended %s.", faultName(s), when)
+	}
 }
 
 func describeOverlap(s history.Span, culprit history.Op) string {

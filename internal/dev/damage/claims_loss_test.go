@@ -143,7 +143,7 @@ var lossClauses = []clause{
 	{"the fault '{fault}' began {d} after the {noun} did", func(c claim) bool {
 		return c.isTimed(c.fault.Start - c.culprit().Start)
 	}},
-	{"the nemesis began to undo the fault '{fault}' {d} before the {noun}", func(c claim) bool {
+	{"the fault '{fault}' ended {d} before the {noun}", func(c claim) bool {
 		return c.isTimed(c.culprit().Start - c.fault.End)
 	}},
 }

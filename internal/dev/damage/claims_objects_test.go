@@ -129,7 +129,7 @@ var registerClauses = []clause{
 	{"a linearizable {noun} had to find the key empty, or <return|find> something newer", func(c claim) bool {
 		return len(c.headline) == 2 && holdsAfter(c.headline[1]) == history.Absent
 	}},
-	{"{topic}, stored only once by then, had been there before: {op} had <been acknowledged|returned it|found it>; so ", func(c claim) bool {
+	{"{topic}, stored only once by then, had been there before: {op} had <been acknowledged|returned it|been refused because it found {v}>; so ", func(c claim) bool {
 		return c.isStoredOnce(c.topic) && holdsAfter(c.last()) == c.topic && inRealTime(c.last(), c.headline[0])
 	}},
 	{"{d} before; neither was stored in between", func(c claim) bool {
