@@ -1,11 +1,13 @@
 package maelstrom
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
@@ -51,6 +53,11 @@ func TestAStalledNodeIsNamedWithItsLog(t *testing.T) {
 	require.Contains(t, result.Notes, "The log of n0, nodes/n0.log, ends with: the main loop died")
 }
 
+func TestOneMalformedReplyLeavesTheRunUnknown(t *testing.T) {
+	r := newTrial(t, workload.Broadcast, "garble-a-read", "n0")
+	require.Regexp(t, "^unknown: .*1 operation is unknown, because the reply broke the protocol", r.verdict())
+}
+
 func TestOnlyFruitlessRequestsAfterTheFaultsAreAStall(t *testing.T) {
 	const s = time.Second
 	op := func(outcome history.Outcome, start, end time.Duration) history.Op {
@@ -74,6 +81,9 @@ func TestOnlyFruitlessRequestsAfterTheFaultsAreAStall(t *testing.T) {
 		require.NoError(t, err)
 		j := judgement{test: harness.Test{Nodes: []history.NodeID{"n0"}}, workload: w, history: c.history}
 		require.Len(t, j.findStalls(), c.stalls, name)
+
+		isStall := func(v checker.Verdict) bool { return v.Property == "every node serves" && v.Status == checker.Unknown }
+		require.Equal(t, c.stalls > 0, slices.ContainsFunc(j.checkFigures(j.measure()), isStall), name)
 	}
 }
 

@@ -101,10 +101,14 @@ const (
 func (j judgement) checkFigures(f figures) []checker.Verdict {
 	all := []checker.Verdict{j.checkSuccesses(f), j.checkAvailability(f), j.checkFaultsHappened()}
 	if f.malformed.total() > 0 {
-		warning := fmt.Sprintf("Warning: the outcome of %s is unknown, because the reply broke the protocol. %s",
+		reason := fmt.Sprintf("the outcome of %s is unknown, because the reply broke the protocol. %s",
 			textfmt.Count(f.malformed.total(), "operation"), textfmt.Sentence(checker.Cause(f.malformed.firstError)))
-		all = append(all, checker.Verdict{Property: "well-formed replies", Status: checker.Valid, Reason: warning})
+		all = append(all, checker.Verdict{Property: "well-formed replies", Summary: checker.NothingProved, Reason: reason})
 	}
+	if _, sentence := j.describeStalls(); sentence != "" {
+		all = append(all, checker.Verdict{Property: "every node serves", Summary: checker.NothingProved, Reason: sentence})
+	}
+
 	note := func(name, format string, args ...any) {
 		all = append(all, checker.Verdict{
 			Property: name, Status: checker.Valid, Kind: checker.Measurement, Reason: fmt.Sprintf(format, args...),

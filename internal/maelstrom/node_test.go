@@ -22,11 +22,12 @@ func TestMain(m *testing.M) {
 // testNode serves echo, broadcast, lin-kv and txn-rw-register. It passes each broadcast on once, without retries. Its
 // habit selects a way to misbehave.
 type testNode struct {
-	habit  string
-	id     string
-	nodes  []any
-	values []any
-	served int // requests from clients
+	hasGarbled bool
+	habit      string
+	id         string
+	nodes      []any
+	values     []any
+	served     int // requests from clients
 }
 
 type fields = map[string]any
@@ -117,6 +118,10 @@ func (n *testNode) handle(request fields) (reply fields) {
 		}
 		if n.habit == "refuse-reads" {
 			return fields{"type": "error", "code": 10}
+		}
+		if n.habit == "garble-a-read" && !n.hasGarbled {
+			n.hasGarbled = true
+			return fields{"messages": "many"}
 		}
 		return fields{"messages": n.values}
 	case "txn": // it forgets every write, and reads 0

@@ -12,7 +12,7 @@ import (
 )
 
 // This file finds nodes that stopped serving while their process stayed alive, as when a program's main loop dies
-// and another thread goes on. It only adds to the explanation, and never changes a verdict.
+// and another thread goes on. Such a node leaves the run unknown, because it may only need more time.
 
 // stall is the unsuccessful requests that end a node's part of the history.
 type stall struct {
@@ -63,15 +63,16 @@ func (j judgement) findStalls() (stalls []stall) {
 	return stalls
 }
 
-// explainStalls tells of the nodes that stopped serving. If the verdict is unknown for want of their final reads, that
-// replaces its reason, which names only a symptom.
-func (j judgement) explainStalls(r *harness.Result) {
+// describeStalls returns the node that stopped serving first, and sentences on all such nodes. They are empty if every
+// node served.
+func (j judgement) describeStalls() (first history.NodeID, sentence string) {
 	stalls := j.findStalls()
 	if len(stalls) == 0 {
-		return
+		return "", ""
 	}
+
 	s := slices.MinFunc(stalls, func(a, b stall) int { return a.first.Invoke - b.first.Invoke })
-	sentence := s.describe(j.workload.HasFinalReads())
+	sentence = s.describe(j.workload.HasFinalReads())
 	var others []string
 	for _, other := range stalls {
 		if other.node != s.node {
@@ -82,14 +83,25 @@ func (j judgement) explainStalls(r *harness.Result) {
 		sentence += fmt.Sprintf(" The last requests to %s came to nothing too.",
 			textfmt.JoinFirst(others, listedNodesMax))
 	}
-	if r.Checks.Status == checker.Unknown && j.workload.HasFinalReads() && !j.wasCutShort() {
+	return s.node, sentence + " If the nodes only need more time, raise --settle."
+}
+
+// explainStalls tells of the nodes that stopped serving. If the verdict is unknown, that replaces its reason, which may
+// name only a symptom.
+func (j judgement) explainStalls(r *harness.Result) {
+	node, sentence := j.describeStalls()
+	if sentence == "" {
+		return
+	}
+
+	if r.Checks.Status == checker.Unknown && !j.wasCutShort() && (j.workload.HasFinalReads() || r.Reason == sentence) {
 		r.Reason, r.Checks.Reason = sentence, sentence
-		r.Notes = append(r.Notes, "Maelstrom may pass such a run, because it ignores final reads that fail.")
+		r.Notes = append(r.Notes, "Maelstrom may pass such a run, because it ignores final requests that fail.")
 	} else {
 		r.Notes = append(r.Notes, "Warning: "+sentence)
 	}
-	if line := lastLogLine(j.dir, s.node); line != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("The log of %s, nodes/%[1]s.log, ends with: %s", s.node, line))
+	if line := lastLogLine(j.dir, node); line != "" {
+		r.Notes = append(r.Notes, fmt.Sprintf("The log of %s, nodes/%[1]s.log, ends with: %s", node, line))
 	}
 }
 

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -67,7 +68,9 @@ func (o Options) phases(s source, final workloads.Generator) workloads.Phases {
 	case o.Rate == 0:
 		final = workloads.FinalReads(nil)
 	default:
-		final = newFinalRequests(s, o.Nodes, finalRequestsPerNode*len(o.Nodes))
+		requests := newFinalRequests(s, o.Nodes, finalRequestsPerNode*len(o.Nodes))
+		requests.patience = o.Settle
+		final = requests
 	}
 
 	return workloads.Phases{
@@ -111,6 +114,8 @@ const (
 	finalAttemptsMax = 3
 	// finalRequestsPerNode applies to the workloads that have no final reads.
 	finalRequestsPerNode = 3
+	// timeoutMin is the shortest timeout of any workload.
+	timeoutMin = time.Second
 )
 
 // finalRequests generates the requests that end a run, spread evenly over the nodes. One that fails is followed by
@@ -120,6 +125,10 @@ type finalRequests struct {
 	waiting  []history.NodeID
 	open     int
 	failures map[history.NodeID]int
+
+	// patience is how long a node is asked again if its requests time out. It may be waiting for an election.
+	patience time.Duration
+	began    time.Duration
 }
 
 // newFinalReads returns a generator of max(nodes, clients) reads.
@@ -143,6 +152,7 @@ func (f *finalRequests) Next(v workloads.View) workloads.Next {
 	case len(f.waiting) == 0 || len(v.Free) == 0:
 		return workloads.Next{Status: workloads.Pending}
 	}
+	f.began = cmp.Or(f.began, v.Now)
 	c := clientFor(v.Free, f.waiting[0])
 	f.waiting = f.waiting[1:]
 	f.open++
@@ -156,7 +166,8 @@ func (f *finalRequests) Done(op history.Op) {
 		return
 	}
 	f.failures[op.Node]++
-	if f.failures[op.Node] < finalAttemptsMax {
+	hasTimedOut := op.Outcome == history.Unknown && op.End-op.Start >= timeoutMin
+	if f.failures[op.Node] < finalAttemptsMax || hasTimedOut && op.End-f.began < f.patience {
 		f.waiting = append(f.waiting, op.Node)
 	} else {
 		f.waiting = slices.DeleteFunc(f.waiting, func(n history.NodeID) bool { return n == op.Node })

@@ -148,6 +148,25 @@ func TestFinalReadsWaitAndReachNodesWithoutAClient(t *testing.T) {
 	require.Empty(t, drive(phases.Final(), time.Minute, time.Hour, nothing))
 }
 
+func TestASilentNodeIsAskedUntilItHasHadTimeToSettle(t *testing.T) {
+	o := testOptions
+	o.Nodes, o.Settle = o.Nodes[:1], 10*time.Second
+	w, err := New(LinKV, o)
+	require.NoError(t, err)
+
+	for outcome, want := range map[history.Outcome]int{history.Unknown: 10, history.Failed: finalAttemptsMax} {
+		g := w.Phases(workloads.Options{Clients: 1}).Final()
+		v := workloads.View{Now: time.Minute, Free: []workloads.Client{{Node: "n0"}}, Rand: rand.New(rand.NewPCG(1, 1))}
+		requests := 0
+		for next := g.Next(v); next.Status == workloads.Ready; next = g.Next(v) {
+			g.Done(history.Op{Node: "n0", In: next.Input, Outcome: outcome, Start: v.Now, End: v.Now + time.Second})
+			v.Now += time.Second
+			requests++
+		}
+		require.Equal(t, want, requests, outcome)
+	}
+}
+
 func TestFinalPollsEndAtTheLastOffsetOrTheDeadline(t *testing.T) {
 	l := &logs{ends: offsets{"1": 3}}
 	answer := func(op history.Op) history.Value {
