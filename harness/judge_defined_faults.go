@@ -31,9 +31,26 @@ func confirmedFaults(r Recorded) (checker.Property, error) {
 
 // acceptedMaintenance warns of maintenance requests that were due, but that the store never accepted or answered. Seeds
 // pass without them, so a wrong request would otherwise go unnoticed.
+//
+// A request that got no answer from an undisturbed store leaves the run unknown: it either hangs, or is slow.
 func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 	return func(r Recorded) (checker.Property, error) {
 		applied, err := r.applied(kinds)
+		if err != nil {
+			return nil, err
+		}
+
+		for _, step := range applied {
+			kind := step.Fault.Kind()
+			if !slices.Contains(r.Test.Unanswered, kind) || r.Test.wasDisturbed(step, applied) {
+				continue
+			}
+			return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
+				return unproved("the store never answered the maintenance request %s, although no fault disturbed it. "+
+					"If that request is only slow, pass `--skip %[1]s`", kind)
+			}})
+		}
+
 		var refused []string
 		for _, d := range r.Test.Defined {
 			if d.Maintenance && slices.Contains(r.Test.Nemesis, d.Name) && !slices.Contains(applied.Kinds(), d.Name) {
@@ -48,12 +65,21 @@ func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 		if unanswered := r.Test.Unanswered; len(unanswered) > 0 {
 			warnings = append(warnings, fmt.Sprintf("Not tested, because no such request was answered: %s.", textfmt.Enumerate(unanswered)))
 		}
-		if err != nil || len(warnings) == 0 {
-			return nil, err
+		if len(warnings) == 0 {
+			return nil, nil
 		}
 		warning := strings.Join(warnings, " ") + " `senkei faults try` shows the answers."
 		return asWarning("maintenance", warning)
 	}
+}
+
+// wasDisturbed reports whether another kind of fault was in force during a request, or so shortly before it that the
+// store need not have recovered.
+func (t Test) wasDisturbed(request nemesis.Step, applied nemesis.Schedule) bool {
+	return len(t.Deviations) > 0 || slices.ContainsFunc(applied, func(s nemesis.Step) bool {
+		overlaps := s.Start() <= request.At+request.For && request.Start() <= s.At+s.For+t.RecoveryTime()
+		return overlaps && s.Fault.Kind() != request.Fault.Kind()
+	})
 }
 
 // opaqueFaults returns the run's user-defined faults whose effects Senkei cannot know. That leaves out maintenance

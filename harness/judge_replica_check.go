@@ -66,7 +66,8 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 	if v.Kind == replicas.Stuck && p.faultMayLast() {
 		v = p.comparison.Verdict(faults, replicas.Doubt{Why: "the effect of a fault may have lasted"})
 	}
-	if unsettled := p.test.Recovery.Unsettled; v.Status == checker.Valid && len(unsettled) > 0 {
+	hasNoViolation := v.Status == checker.Valid || v.Kind == replicas.NotSettled
+	if unsettled := p.test.Recovery.Unsettled; hasNoViolation && len(unsettled) > 0 {
 		v = unproved("the replicas were not seen to agree after the last fault: %s. If the nodes are well, test the "+
 			"description's replicas with `senkei system check`, or raise times.recover",
 			textfmt.JoinClauses(unsettled, reasonProblemsMax))

@@ -99,9 +99,9 @@ func (r *run) noteDeadlock(n history.NodeID, waits []lockWait, since time.Durati
 		textfmt.JoinFirst(functions, lockWaitsNamed))
 
 	// A correct store may hold a lock for as long as it tries to reach a peer, and a crashed one never answers.
+	// With a status request, the polls show whether the node itself hangs.
 	if len(r.outcome.Crashed) > 0 {
-		r.note(warningNote, textfmt.Sentence(text))
-		return
+		text += ". If it only waits for a crashed node, add a `leader` section to the description, by which Senkei asks each node instead"
 	}
 	r.note(symptomNote, text)
 }

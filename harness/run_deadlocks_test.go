@@ -48,12 +48,11 @@ func TestADeadlockThatClientsAvoidIsNamed(t *testing.T) {
 	for _, c := range []struct {
 		says, crash, verdict string
 		waiter               func(time.Duration) (int, string)
-		warnings             int
 	}{
-		{"a lock is never released", "", "unknown", forEver, 0},
-		{"its holder may wait for the crashed node", CrashStop, "valid", forEver, 1},
-		{"one goroutine after another gets it", "", "valid", func(now time.Duration) (int, string) { return int(now.Seconds()), lock }, 0},
-		{"a goroutine is idle", "", "valid", func(time.Duration) (int, string) { return 7, "chan receive" }, 0},
+		{"a lock is never released", "", "unknown", forEver},
+		{"its holder may wait for the crashed node", CrashStop, "unknown", forEver},
+		{"one goroutine after another gets it", "", "valid", func(now time.Duration) (int, string) { return int(now.Seconds()), lock }},
+		{"a goroutine is idle", "", "valid", func(time.Duration) (int, string) { return 7, "chan receive" }},
 	} {
 		s := &libraryStore{newFake(), c.waiter}
 		test := Test{
@@ -67,7 +66,7 @@ func TestADeadlockThatClientsAvoidIsNamed(t *testing.T) {
 
 		r := judgeAgain(t, dir)
 		require.Equal(t, c.verdict, r.Verdict, "%s: %s", c.says, r.Reason)
-		require.Len(t, r.Warnings(), c.warnings, c.says)
+		require.Empty(t, r.Warnings(), c.says)
 		if c.verdict == "unknown" {
 			golden.Says(t, r.Reason)
 		}

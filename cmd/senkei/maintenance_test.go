@@ -65,11 +65,18 @@ func TestUnansweredMaintenanceIsNotTakenForTested(t *testing.T) {
 	s := newSimulator(t)
 	run := []string{"run", goStoreWith(t, compaction), "--runtime=sim", "--nemesis=compact", "--time=10s", "--seed=1"}
 	require.NotContains(t, s.run(0, run...), "no such request")
-	require.Contains(t, s.run(0, append(run, "--set=defect=mute-compaction")...), "no such request was answered: compact")
+	require.Contains(t, s.run(2, append(run, "--set=defect=mute-compaction")...), "never answered the maintenance request compact")
 
 	result, err := harness.Dir(s.latest()).ReadResult()
 	require.NoError(t, err)
 	require.Empty(t, result.Faults)
+}
+
+func TestAnUnansweredRequestAfterAFaultIsOnlyUntested(t *testing.T) {
+	schedule := writeTempFile(t, "- {at: 1s, for: 500ms, fault: pause, targets: all}\n- {at: 2s, fault: compact}\n")
+	out := newSimulator(t).run(0, "run", goStoreWith(t, compaction), "--runtime=sim", "--schedule", schedule, "--time=10s", "--seed=1",
+		"--set=defect=mute-compaction")
+	require.Contains(t, out, "no such request was answered: compact")
 }
 
 func TestARequestThatAPowerCutInterruptsCountsAsTested(t *testing.T) {

@@ -64,17 +64,17 @@ func TestVerdicts(t *testing.T) {
 
 		{"rolled back", true, "2b 2x 1a, final, 3c 3c 3c", agree},
 		{"different for a moment", true, "final, 3c 3c 3x, x3, 3c 3c 3c", agree},
-		{"different when interrupted", true, "final, 3c 3c 3x, x3", note},
+		{"different when interrupted", true, "final, 3c 3c 3x, x3", NotSettled},
 		{"different for good", true, "final, 3c 3c 3x, x5", Diverged},
-		{"different before the final reads", true, "3c 3c 3x, x9, final, 3c 3c 3x", note},
+		{"different before the final reads", true, "3c 3c 3x, x9, final, 3c 3c 3x", NotSettled},
 
 		{"stuck", false, "2b 2b 1a, 3c 3c 1a, final, 3c 3c 1a, x5", Stuck},
 		{"stuck without any state", false, "2b 2b 0a, 3c 3c 0a, final, 3c 3c 0a, x5", Stuck},
-		{"behind for less than its time", false, "2b 2b 1a, 3c 3c 1a, x9, final, 3c 3c 1a, x4", note},
-		{"slow", false, "8h 8h 1a, 9i 9i 1a, final, 9i 9i 2b, x3, 9i 9i 3c, x3, 9i 9i 4d, x3", note},
+		{"behind for less than its time", false, "2b 2b 1a, 3c 3c 1a, x9, final, 3c 3c 1a, x4", NotSettled},
+		{"slow", false, "8h 8h 1a, 9i 9i 1a, final, 9i 9i 2b, x3, 9i 9i 3c, x3, 9i 9i 4d, x3", NotSettled},
 		{"lazy about the last entry", false, "1a 1a 1a, final, 2b 1a 1a, x9", note},
-		{"overtaken only of late", false, "final, 1a 1a 1a, x9, 2b 2b 1a, 3c 3c 1a", note},
-		{"behind and silent", false, "2b 2b 1a, 3c 3c 1a, final, 3c 3c 1a, 3c 3c -, x9", note},
+		{"overtaken only of late", false, "final, 1a 1a 1a, x9, 2b 2b 1a, 3c 3c 1a", NotSettled},
+		{"behind and silent", false, "2b 2b 1a, 3c 3c 1a, final, 3c 3c 1a, 3c 3c -, x9", NotSettled},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := compare(t, row.mayRollBack, strings.Split(row.rounds, ", ")...)
@@ -84,7 +84,7 @@ func TestVerdicts(t *testing.T) {
 			isViolation := row.want == Diverged || row.want == Stuck
 			require.Equal(t, isViolation, c.Violated())
 			require.Equal(t, isViolation, v.Status == checker.Invalid)
-			require.Equal(t, !isViolation, v.Status == checker.Valid)
+			require.Equal(t, !isViolation && row.want != NotSettled, v.Status == checker.Valid)
 		})
 	}
 }

@@ -104,9 +104,18 @@ func explainStuck(behind, ahead *replica, faults []history.Span) checker.Verdict
 	}
 }
 
+// NotSettled is the kind of the verdict on replicas that lag or differ in the last samples, but not yet for long enough
+// to prove a violation.
+const NotSettled checker.Kind = "replicas-not-settled"
+
 func (c *Comparison) explainAgreement() checker.Verdict {
 	v := checker.Verdict{Status: checker.Valid}
 	switch missing := c.uncompared(); {
+	case c.Suspect():
+		return checker.Verdict{
+			Kind: NotSettled, Summary: checker.NothingProved,
+			Reason: "The replicas had not settled on one state when the run ended.",
+		}
 	case len(c.replicas) == 0:
 		v.Reason = "The replicas were not compared, because no node reported its index and hash; " +
 			"`senkei system check` shows why."
@@ -116,8 +125,6 @@ func (c *Comparison) explainAgreement() checker.Verdict {
 	case len(missing) > 0:
 		v.Reason = fmt.Sprintf("The state of %s was not compared with another replica after the final reads.",
 			textfmt.Enumerate(missing))
-	case c.Suspect():
-		v.Reason = "The replicas had not settled on one state when the run ended."
 	default:
 		v.Kind, v.Summary = checker.Measurement, "the replicas agree"
 		v.Reason = fmt.Sprintf("The replicas were compared after the final reads. Indexes at which two agreed: %s.",
