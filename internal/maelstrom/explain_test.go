@@ -82,7 +82,7 @@ func TestOnlyFruitlessRequestsAfterTheFaultsAreAStall(t *testing.T) {
 		j := judgement{test: harness.Test{Nodes: []history.NodeID{"n0"}}, workload: w, history: c.history}
 		require.Len(t, j.findStalls(), c.stalls, name)
 
-		isStall := func(v checker.Verdict) bool { return v.Property == "every node serves" && v.Status == checker.Unknown }
+		isStall := func(v checker.Verdict) bool { return v.Kind == nodeStalled && v.Status == checker.Unknown }
 		require.Equal(t, c.stalls > 0, slices.ContainsFunc(j.checkFigures(j.measure()), isStall), name)
 	}
 }

@@ -106,7 +106,9 @@ func (j judgement) checkFigures(f figures) []checker.Verdict {
 		all = append(all, checker.Verdict{Property: "well-formed replies", Summary: checker.NothingProved, Reason: reason})
 	}
 	if _, sentence := j.describeStalls(); sentence != "" {
-		all = append(all, checker.Verdict{Property: "every node serves", Summary: checker.NothingProved, Reason: sentence})
+		all = append(all, checker.Verdict{
+			Property: "every node serves", Kind: nodeStalled, Summary: checker.NothingProved, Reason: sentence,
+		})
 	}
 
 	note := func(name, format string, args ...any) {

@@ -22,6 +22,9 @@ type stall struct {
 	requests    int
 }
 
+// nodeStalled is the kind of the verdict on a run with a stall.
+const nodeStalled checker.Kind = "node-stalled"
+
 // stallRequestsMin is how many requests must come to nothing after the last fault before a node counts as stalled.
 const stallRequestsMin = 2
 
@@ -94,7 +97,7 @@ func (j judgement) explainStalls(r *harness.Result) {
 		return
 	}
 
-	if r.Checks.Status == checker.Unknown && !j.wasCutShort() && (j.workload.HasFinalReads() || r.Reason == sentence) {
+	if r.Checks.Status == checker.Unknown && !j.wasCutShort() && (j.workload.HasFinalReads() || r.Checks.Kind == nodeStalled) {
 		r.Reason, r.Checks.Reason = sentence, sentence
 		r.Notes = append(r.Notes, "Maelstrom may pass such a run, because it ignores final requests that fail.")
 	} else {

@@ -25,7 +25,7 @@ var kindsWithoutWords = []string{
 	"failed-assertion", "broken-invariant", "design", "wrong-answer-after-faults",
 	// These are no violations.
 	"checkers-disagree", "interrupted", "measurement", "no-answer", "not-understood", "prompt-unknowns", "run-problems",
-	"thin-evidence",
+	"node-stalled", "replicas-not-settled", "thin-evidence",
 }
 
 // Users keep signatures in their files. So a line of this golden file may be added, but never changed or removed.
