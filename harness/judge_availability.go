@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"time"
 
 	"senkei/checker"
@@ -26,15 +27,22 @@ func expectations(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
+		polls, err := r.pollsShowingStalls()
+		if err != nil {
+			return nil, err
+		}
+
+		// A profile plans no other expectations. Stored runs may lack their mark.
+		expected := slices.Clone(r.Test.Expect)
+		for i := range expected {
+			expected[i].Promised = expected[i].Promised || r.Test.Profile != ""
+		}
 
 		periods := expect.PeriodsOfRoles(applied, r.Test.roles(), time.Duration(r.Test.Time))
 		property := expect.Property{
-			Expected: r.Test.Expect, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
+			Expected: expected, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
-			Nodes: r.Test.Nodes, Exits: r.Test.exits(applied), Shortage: r.findShortage,
-		}
-		if r.Test.MajorityServes {
-			property.PromisedRecovery = r.Test.RecoveryTime()
+			Nodes: r.Test.Nodes, Exits: r.exits(applied, seen), Stalls: expect.Stalls(polls),
 		}
 		return asProperty(r.haltCheck(applied).Guard(property))
 	}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -118,7 +119,7 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 func (r Recorded) excuse(f blame.Failure) string {
 	t := r.Test
 	evidence := blame.Run{
-		Nodes: t.Nodes, Shortage: r.findShortage, Opaque: t.opaqueFaults(), Unsurvivable: t.Recovery.Unsurvivable,
+		Deaths: r.deaths(), HasExits: len(t.Recovery.Exits) > 0, Opaque: t.opaqueFaults(), Unsurvivable: t.Recovery.Unsurvivable,
 		IsHealed: t.Healed > 0, IsInterrupted: t.Interrupted, IsExternal: t.traits().External,
 		HasUpgrades: len(t.Upgrades) > 0, HasOwnWorkload: !isBuiltIn(r.Workload),
 	}
@@ -129,20 +130,27 @@ func (r Recorded) excuse(f blame.Failure) string {
 			evidence.Unstartable = append(evidence.Unstartable, d.Node)
 		}
 	}
-	for _, exit := range t.Recovery.Exits {
-		evidence.Exited = append(evidence.Exited, exit.Node)
-		if exit.Killed {
-			evidence.Killed = append(evidence.Killed, exit.Node)
-		}
-	}
+
+	// With several roles, a single node may be the only one of its kind.
+	isMinority := 2*(len(t.Recovery.Down)+len(t.Crashed)) < len(t.Nodes) && len(t.roles()) == 1
+	evidence.NeedsNoDownNode = t.MajorityServes && isMinority
 
 	return evidence.Excuse(f)
 }
 
-// findShortage quotes the first line in which one of the nodes logged that the machine denied it something, or returns "".
-func (r Recorded) findShortage(nodes []history.NodeID) string {
+// deaths returns the exits that the machine caused.
+func (r Recorded) deaths() (deaths []blame.Death) {
 	allowed, _ := nodelog.Compile(r.Test.Logs.Allow) // noCrashes reports a bad pattern
-	return nodelog.Shortage.Find(r.Dir.files(), nodes, allowed)
+
+	for _, exit := range r.Test.Recovery.Exits {
+		if exit.Killed {
+			cause := fmt.Sprintf("Something outside the run killed %s, perhaps for lack of memory", exit.Node)
+			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: cause})
+		} else if quote, ok := r.Dir.logs(r.Test).DiedOf(nodelog.Shortage, exit, allowed); ok {
+			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: "The cause may be the machine: " + quote})
+		}
+	}
+	return deaths
 }
 
 // downtimes returns the times at which a node was starting or had exited.

@@ -33,19 +33,40 @@ func (t Test) describeRestarts(content *report.Report, polls []expect.Observatio
 
 // exits returns those of the run's downtimes in which a node had exited. The others are slow restarts, which are the store's
 // own doing. Each begins at the earliest time at which the node may have exited.
-func (t Test) exits(applied nemesis.Schedule) (exits []expect.Downtime) {
-	for _, d := range t.downtimes() {
+func (r Recorded) exits(applied nemesis.Schedule, polls []expect.Observation) (exits []blame.Exit) {
+	t, deaths := r.Test, r.deaths()
+
+	// A correct node may exit when it finds the damage of a fault that it need not survive.
+	mayBeDamaged := t.Recovery.Unsurvivable != "" || len(t.opaqueFaults()) > 0
+
+	for _, d := range t.Recovery.Downtimes {
 		beginsAtRestart := slices.ContainsFunc(applied, func(s nemesis.Step) bool {
 			return slices.Contains(s.Fault.Damage().Nodes, d.Node) && (d.From-s.At-s.For).Abs() < inspectInterval/2
 		})
 		hasExited := slices.ContainsFunc(t.Recovery.Exits, func(e cluster.ExitError) bool { return e.Node == d.Node })
-
-		if hasExited || !beginsAtRestart {
-			d.From = max(0, d.From-blame.ExitUncertainty)
-			exits = append(exits, d)
+		if beginsAtRestart && !hasExited {
+			continue
 		}
+
+		byMachine := slices.ContainsFunc(deaths, func(death blame.Death) bool { return death.Node == d.Node })
+		exit := blame.Exit{Node: d.Node, From: max(0, d.From-blame.ExitUncertainty), To: d.To}
+		exit.IsOwn = hasExited && !byMachine && !mayBeDamaged
+		if exit.IsOwn {
+			exit.From = max(exit.From, lastAnswer(polls, d.Node, d.From))
+		}
+		exits = append(exits, exit)
 	}
 	return exits
+}
+
+// lastAnswer returns the start of the last poll before the given time that node n answered, or 0.
+func lastAnswer(polls []expect.Observation, n history.NodeID, before time.Duration) time.Duration {
+	for _, o := range slices.Backward(polls) {
+		if o.Node == n && !o.Silent && o.Asked < before {
+			return o.Asked
+		}
+	}
+	return 0
 }
 
 // briefStartups returns the times from the restart of a crashed node until it answered a poll, if it missed one first.

@@ -14,6 +14,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -54,7 +55,13 @@ func (s *fragileStore) Nodes() []history.NodeID {
 func (s *fragileStore) exit() {
 	s.down["n1"] = true
 	s.exitsAt = 0
-	s.closing = errors.Join(s.closing, cluster.ExitError{Node: "n1", Text: "n1 exited on its own", Killed: s.killed})
+
+	exit := cluster.ExitError{Node: "n1", Text: "n1 exited on its own", Killed: s.killed}
+	if s.log != "" {
+		clause, line := logline.QuoteFatal(func(int) string { return strings.TrimSpace(s.log) })
+		exit.Text, exit.Line = exit.Text+"; "+clause, line
+	}
+	s.closing = errors.Join(s.closing, exit)
 }
 
 func (s *fragileStore) hangs(n history.NodeID) bool {
@@ -267,10 +274,28 @@ func TestPausingACrashedNodeDoesNotStallTheRun(t *testing.T) {
 }
 
 func TestAFullDiskIsNoViolation(t *testing.T) {
-	s := fragileStore{exitsUntil: time.Hour, log: "write: no space left on device\npanic: cannot go on\n"}
+	s := fragileStore{exitsUntil: time.Hour, log: "panic: write: no space left on device\n"}
 	_, r, err := s.run(t, fragileTest, killFragile)
 	require.ErrorIs(t, err, ErrDiskFull)
 	require.Equal(t, "unknown", r.Verdict, r.Reason)
+}
+
+func TestOnlyTheErrorOfWhichANodeDiedExcusesIt(t *testing.T) {
+	const ever = time.Hour
+	for name, c := range map[string]struct {
+		store fragileStore
+		want  string
+	}{
+		"it dies of the heap":   {fragileStore{exitsUntil: ever, log: "java.lang.OutOfMemoryError: Metaspace\n\tat a.B.c(B.java:1)"}, "unknown"},
+		"it prints its flags":   {fragileStore{exitsUntil: ever, log: "options: -XX:+ExitOnOutOfMemoryError"}, "invalid"},
+		"it dies of its own":    {fragileStore{exitsUntil: ever, log: "too many open files, will retry\nready\nbad index"}, "invalid"},
+		"it outlives the lack":  {fragileStore{readOnlyUntil: ever, log: "accept: too many open files"}, "invalid"},
+		"it claims a full disk": {fragileStore{readOnlyUntil: ever, log: "append: no space left on device"}, "invalid"},
+	} {
+		_, r, err := c.store.run(t, fragileTest, killFragile)
+		require.NoError(t, err, name)
+		require.Equal(t, c.want, r.Verdict, "%s: %s", name, r.Reason)
+	}
 }
 
 func TestSlowRestartsAreNeitherThinServiceNorTimeWithAQuorum(t *testing.T) {
@@ -329,7 +354,7 @@ func TestAFullDiskDoesNotEraseAnEarlierViolation(t *testing.T) {
 	test := fragileTest
 	test.Clients = 9 // so that some read from n2
 	test.Time = Duration(30 * time.Second)
-	s := fragileStore{stuck: true, noticedBy: 2 * time.Second, log: "no space left on device\n"}
+	s := fragileStore{stuck: true, noticedBy: 2 * time.Second, exitsAt: 20 * time.Second, log: "no space left on device\n"}
 	_, r, err := s.run(t, test, killFragile)
 	require.NoError(t, err)
 	require.Equal(t, "invalid", r.Verdict, r.Reason)

@@ -87,13 +87,13 @@ func (r *run) finish(p Parts) {
 	}
 	r.checkFreeSpace()
 	logErr := errors.Join(collectLogs(c, dir), savePowerCuts(c, dir))
-	r.checkLogsForFullDisk()
 	r.saveData()
 	r.outcome.HeldStarts = heldStarts(c)
 	r.outcome.PeerListsDiffer = peerListsDiffer(c)
 
 	closeErr := r.excuseExits(r.releaseCluster(c))
 	r.recordRecovery(closeErr)
+	r.checkExitsForFullDisk()
 	r.noteError(logErr)
 	r.noteError(closeErr)
 

@@ -32,9 +32,9 @@ func (r *run) checkFreeSpace() {
 	}
 }
 
-// checkLogsForFullDisk sets Test.FullDisk if a node has complained of a full disk, and no fault can have filled one.
-// The free space may not show it: the node may have asked for much at once, or keep its data elsewhere.
-func (r *run) checkLogsForFullDisk() {
+// checkExitsForFullDisk sets Test.FullDisk if a node has died of a full disk, and no fault can have filled one. The free
+// space may not show it: the node may have asked for much at once, or keep its data elsewhere.
+func (r *run) checkExitsForFullDisk() {
 	mayFillDisk := func(s nemesis.Step) bool {
 		disk, _ := s.Fault.(nemesis.Disk)
 		_, isDefined := s.Fault.(nemesis.Defined)
@@ -43,9 +43,14 @@ func (r *run) checkLogsForFullDisk() {
 	if r.outcome.FullDisk != "" || !r.test.hostsNodes() || slices.ContainsFunc(r.injector.Attempted(), mayFillDisk) {
 		return
 	}
+
+	logs := r.dir.logs(r.test.withOutcome(r.outcome))
 	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
-	if found := nodelog.FullDisk.Find(r.dir.files(), r.test.Nodes, allowed); found != "" {
-		r.outcome.FullDisk = found + "; if that line is harmless, add it to logs.allow in the description"
+	for _, exit := range r.outcome.Recovery.Exits {
+		if quote, ok := logs.DiedOf(nodelog.FullDisk, exit, allowed); ok {
+			r.outcome.FullDisk = quote
+			return
+		}
 	}
 }
 

@@ -23,19 +23,21 @@ const electionTime = time.Second
 // quorumStore is a linearizable store of registers, queues and locks. Without a defect, it serves with any majority.
 type quorumStore struct {
 	*fake
-	needsAll    bool          // it changes nothing while a node is down, but still answers requests that change nothing
-	hangs       bool          // it leaves a write unanswered instead of refusing it
-	losesANode  bool          // once, a follower exits as the leader is killed
-	blindTime   time.Duration // for how long it overlooks a kill, and goes on as before
-	killedAt    time.Duration
-	startTime   time.Duration // for how long a restarted node answers nothing
-	opTimeout   time.Duration
-	leader      history.NodeID
-	term        uint64
-	electedAt   time.Duration
-	readyAt     map[history.NodeID]time.Duration
-	queues      map[string][]history.Value
-	lockHolders map[string]history.Process
+	needsAll      bool              // it changes nothing while a node is down, but still answers requests that change nothing
+	hangs         bool              // it leaves a write unanswered instead of refusing it
+	losesANode    bool              // once, a follower exits during the election
+	exit          cluster.ExitError // how it does so
+	blindTime     time.Duration     // for how long it overlooks a kill, and goes on as before
+	killedAt      time.Duration
+	startTime     time.Duration // for how long a restarted node answers nothing
+	opTimeout     time.Duration
+	hasLostLeader bool
+	leader        history.NodeID
+	term          uint64
+	electedAt     time.Duration
+	readyAt       map[history.NodeID]time.Duration
+	queues        map[string][]history.Value
+	lockHolders   map[string]history.Process
 }
 
 func (s *quorumStore) Start(context.Context, cluster.System, history.Object, []history.NodeID) (cluster.Cluster, error) {
@@ -67,12 +69,16 @@ func (s *quorumStore) currentLeader() history.NodeID {
 func (s *quorumStore) Kill(ctx context.Context, nodes ...history.NodeID) error {
 	err := s.fake.Kill(ctx, nodes...)
 	s.killedAt = s.now
-	if s.losesANode && slices.Contains(nodes, s.leader) {
-		other := s.upNodes()[0]
-		s.down[other], s.losesANode = true, false
-		s.closing = cluster.ExitError{Node: other, Text: string(other) + " was killed", Killed: true}
-	}
+	s.hasLostLeader = s.hasLostLeader || slices.Contains(nodes, s.leader)
 	return err
+}
+
+func (s *quorumStore) Await(ctx context.Context, until time.Duration) (cluster.Completion, bool) {
+	if s.losesANode && s.hasLostLeader && s.now >= s.killedAt+electionTime/2 {
+		s.exit.Node = s.upNodes()[0]
+		s.down[s.exit.Node], s.losesANode, s.closing = true, false, s.exit
+	}
+	return s.fake.Await(ctx, until)
 }
 
 func (s *quorumStore) Restart(ctx context.Context, nodes ...history.NodeID) error {
@@ -210,12 +216,15 @@ func TestAStoreWithoutThePromiseMayNeedEveryNode(t *testing.T) {
 	}
 }
 
-func TestAnExitExcusesAMajorityButASlowStartDoesNot(t *testing.T) {
+func TestOnlyAnExitThatTheMachineCausedExcusesAMajority(t *testing.T) {
 	promised := Test{MajorityServes: true, Rate: 30}
 
-	r := playMajority(t, quorumStore{losesANode: true}, promised)
-	require.Equal(t, "unknown", r.Verdict, r.Reason)
+	for _, exit := range []cluster.ExitError{{Text: "was killed", Killed: true}, {Text: "fatal error: out of memory"}} {
+		r := playMajority(t, quorumStore{losesANode: true, exit: exit}, promised)
+		require.Equal(t, "unknown", r.Verdict, r.Reason)
+	}
 
+	requireUnserved(t, playMajority(t, quorumStore{losesANode: true, exit: cluster.ExitError{Text: "found no leader"}}, promised))
 	requireUnserved(t, playMajority(t, quorumStore{needsAll: true, startTime: 4 * time.Second}, promised))
 }
 

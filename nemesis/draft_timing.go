@@ -313,7 +313,7 @@ func (d *draft) readExpectations() {
 		d.reject(f, errors.New("omit it, or write what is expected, such as {available: true}"))
 	}
 	for _, item := range items {
-		e := Expectation{Observable(normalize(textOf(item.Key))), textOf(item.Value)}
+		e := Expectation{Of: Observable(normalize(textOf(item.Key))), Is: textOf(item.Value)}
 		if within, err := readLooseTime(e.Is, "s"); err == nil && e.Of == ExpectRecovery {
 			e.Is = within.String()
 		}

@@ -17,6 +17,8 @@ import (
 type Expectation struct {
 	Of Observable `json:"of"`
 	Is string     `json:"is"`
+	// Promised is set if Senkei planned the expectation to test the promise that a majority serves. No user wrote it.
+	Promised bool `json:"promised,omitempty"`
 }
 
 // String returns for instance "commits: none".
@@ -87,6 +89,11 @@ func (e Expectation) Within() time.Duration {
 // recovers-within: 5s}. The list keeps the order of that mapping.
 type Expectations []Expectation
 
+// expectMajority returns the expectations of a step that tests the promise that a majority serves within the given time.
+func expectMajority(within time.Duration) Expectations {
+	return Expectations{{Of: ExpectRecovery, Is: within.String(), Promised: true}}
+}
+
 // MarshalYAML writes the expectations as a YAML mapping, such as {commits: none}.
 func (all Expectations) MarshalYAML() (any, error) {
 	mapping := yaml.MapSlice{}
@@ -110,7 +117,7 @@ func (all *Expectations) UnmarshalYAML(n ast.Node) error {
 		return errors.New("expect: it is empty; omit it, or write what is expected, such as {commits: none}")
 	}
 	for _, item := range mapping {
-		e := Expectation{Observable(fmt.Sprint(item.Key)), fmt.Sprint(item.Value)}
+		e := Expectation{Of: Observable(fmt.Sprint(item.Key)), Is: fmt.Sprint(item.Value)}
 		if err := e.check(); err != nil {
 			return err
 		}

@@ -57,7 +57,7 @@ func planLastingOutage(d *Draws, p Profile, kinds Table) Schedule {
 			s = append(s, step)
 		}
 	}
-	return append(s, Step{At: calm, For: p.Duration - calm, Expect: Expectations{{ExpectRecovery, p.Recover.String()}}})
+	return append(s, Step{At: calm, For: p.Duration - calm, Expect: expectMajority(p.Recover)})
 }
 
 // changesMembers reports whether f may remove a member. During an outage, that can rightly cost the store its majority.

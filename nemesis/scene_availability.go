@@ -65,7 +65,7 @@ func (d *Draws) killUntilOthersServe(minority Spec, after Event) Step {
 	}
 	if d.promisedFailover > 0 {
 		s.For = d.promisedFailover + d.drawFailoverHold()
-		s.Expect = Expectations{{ExpectRecovery, d.promisedFailover.String()}}
+		s.Expect = expectMajority(d.promisedFailover)
 
 		// If the store reports no leader, nothing shows the election. Its writes count once it has had time to notice the fault.
 		if !d.seesFollowers {

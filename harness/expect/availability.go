@@ -63,17 +63,19 @@ func (Availability) Name() string { return "availability" }
 // Scan measures availability and returns the figures as the verdict's evidence.
 func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
 	s := a.collectStats(keys)
-	stalled := sumStalls(a.Observations, s.ended.markUnobserved)
+	var stalled time.Duration
+	for _, stall := range Stalls(a.Observations) {
+		s.ended.markUnobserved(stall.From, stall.To)
+		stalled += stall.To - stall.From
+	}
+
 	e := &checker.Availability{Healthy: s.sum(Healthy), Lost: s.sum(Lost), Hits: a.hits(s)}
 	e.Outages = s.outages(slices.Concat(a.Applied, a.Unconfirmed))
-	e.Recoveries = s.recoveries(e.Outages, a.Applied)
+	e.Recoveries = s.recoveries(e.Outages)
 	e.Sentences = append(describeAvailability(e, s.sum(Unclear), s.sum(probablyLost).Time, a.Roles.For(a.Nodes)), e.Caveats...)
 	e.Recoveries = e.Recoveries[:min(len(e.Recoveries), recoveriesMax)]
 
-	silence, since := a.longestOwedSilence(s)
-	isTooLong := func(silence, since time.Duration) bool {
-		return silence > a.Within && s.writeAttempted(since, since+silence-a.Within)
-	}
+	overdue, isOverdue := a.longestOverdue(s, !a.MayNeedEveryNode)
 
 	v := checker.Verdict{Property: a.Name(), Status: checker.Valid, Evidence: e}
 	switch {
@@ -83,8 +85,8 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		v.Reason = fmt.Sprintf("%s's %s on %s succeeded at %s, when no node was connected to a majority",
 			s.unbackedWrite.Who(), s.unbackedWrite.In.F, s.unbackedWrite.Node, formatTime(s.unbackedWrite.End))
 		e.Sentences = append([]string{v.Reason}, e.Sentences...)
-	case isTooLong(silence, since):
-		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, a.describeSilence(silence, since)
+	case isOverdue:
+		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, a.describeSilence(overdue)
 	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
 		v.Status, v.Summary = checker.Unknown, checker.NothingProved
 		v.Kind = checker.ThinEvidence
@@ -100,8 +102,8 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		}
 	}
 
-	if v.Status == checker.Valid && isTooLong(e.Healthy.Silence, e.Healthy.Since) && !a.HasWarned {
-		v.Reason = textfmt.Sentence(a.describeSilence(e.Healthy.Silence, e.Healthy.Since)) +
+	if underFault, found := a.longestOverdue(s, true); found && v.Status == checker.Valid && !a.HasWarned {
+		v.Reason = textfmt.Sentence(a.describeSilence(underFault)) +
 			" If the store must survive that, give the step an `expect` with `recovers-within`."
 	}
 
@@ -118,8 +120,9 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	return v
 }
 
-// longestOwedSilence returns the length and the start of the longest time without a write in which the store owed one.
-func (a Availability) longestOwedSilence(s *serviceStats) (longest, since time.Duration) {
+// longestOverdue returns the longest time without a write in which the store owed one, if that is longer than a.Within, and
+// a client had asked in time.
+func (a Availability) longestOverdue(s *serviceStats, promisesMajority bool) (longest eventGap, found bool) {
 	faults := slices.Concat(a.Applied, a.Unconfirmed)
 	slices.SortStableFunc(faults, func(x, y nemesis.Step) int { return cmp.Compare(x.Start(), y.Start()) })
 
@@ -127,18 +130,20 @@ func (a Availability) longestOwedSilence(s *serviceStats) (longest, since time.D
 		if p.Health != Healthy {
 			continue
 		}
-		for _, owed := range blame.Owed(history.Period{From: p.From, To: p.To}, !a.MayNeedEveryNode, faults) {
-			if silence, start := s.ended.gap(owed.From, owed.To); silence > longest {
-				longest, since = silence, start
+		for _, owed := range blame.Owed(history.Period{From: p.From, To: p.To}, promisesMajority, faults) {
+			for g := range s.ended.gaps(owed.From, owed.To) {
+				if g.length > max(a.Within, longest.length) && s.writeAttempted(g.from, g.to-a.Within) {
+					longest, found = g, true
+				}
 			}
 		}
 	}
-	return longest, since
+	return longest, found
 }
 
-func (a Availability) describeSilence(silence, since time.Duration) string {
+func (a Availability) describeSilence(g eventGap) string {
 	return fmt.Sprintf("no write succeeded for %s from %s on, although %s",
-		formatDelay(silence), formatTime(since), termsFor(a.Roles.For(a.Nodes)).condition)
+		formatDelay(g.length), formatTime(g.from), termsFor(a.Roles.For(a.Nodes)).condition)
 }
 
 // A run of at least starvedRunMin proves too little if the cluster was [Lost] for more than starvedPercent of it. A
@@ -147,25 +152,6 @@ const (
 	starvedRunMin  = 30 * time.Second
 	starvedPercent = 90
 )
-
-// pollIntervalMax is the longest normal interval between two status polls.
-const pollIntervalMax = 600 * time.Millisecond
-
-// sumStalls returns the total time for which Senkei itself was stalled, for example on an overloaded machine.
-// It calls visit with the start and end of each stall.
-//
-// A stall shows up as a late status poll. If two polls began more than pollIntervalMax apart, the excess
-// counts as a stall.
-func sumStalls(seen []Observation, visit func(from, to time.Duration)) (sum time.Duration) {
-	for i := 1; i < len(seen); i++ {
-		from, to := seen[i-1].Asked+pollIntervalMax, seen[i].Asked
-		if from < to {
-			visit(from, to)
-			sum += to - from
-		}
-	}
-	return sum
-}
 
 // serviceStats records when a run's operations began and when its writes were acknowledged. The availability
 // figures are computed from it.
@@ -176,10 +162,11 @@ type serviceStats struct {
 	opened, closed    timeHistogram     // starts and ends of all operations
 	unserved, refused timeHistogram     // see noteUnserved
 	faultEvents       []faultEvent
-	faultsEnd         time.Duration // the end of the last period or of the last fault, whichever is later
-	writes            int           // successful or not
-	lastAsked         time.Duration // start time of the last write
-	unbackedWrite     history.Op    // a write acknowledged in a period without a majority
+	heldBack          []history.Period // see [blame.HeldBack]
+	faultsEnd         time.Duration    // the end of the last period or of the last fault, whichever is later
+	writes            int              // successful or not
+	lastAsked         time.Duration    // start time of the last write
+	unbackedWrite     history.Op       // a write acknowledged in a period without a majority
 }
 
 // faultEvent is the injection or the healing of a fault. We measure how long the store takes to recover from
@@ -248,10 +235,9 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 	}
 
 	// Nor is the time in which Senkei held back the writes.
-	for _, step := range a.Applied {
-		if step.Load.HoldsBackWrites() {
-			s.ended.markUnobserved(step.Start(), step.At+step.For)
-		}
+	s.heldBack = blame.HeldBack(a.Applied, keys)
+	for _, held := range s.heldBack {
+		s.ended.markUnobserved(held.From, held.To)
 	}
 	return s
 }
@@ -363,7 +349,7 @@ const recoveriesMax = 2000
 
 // recoveries measures how long writes stalled each time that a fault was injected or healed. Either change can
 // disturb a cluster, for example by causing an election.
-func (s *serviceStats) recoveries(outages []checker.Outage, applied nemesis.Schedule) (all []checker.Recovery) {
+func (s *serviceStats) recoveries(outages []checker.Outage) (all []checker.Recovery) {
 	end := s.clientsEnd()
 	endsInOutage := len(outages) > 0 && outages[len(outages)-1].Unfinished
 
@@ -386,16 +372,17 @@ func (s *serviceStats) recoveries(outages []checker.Outage, applied nemesis.Sche
 			r.Unfinished, until = true, end
 		}
 
-		// Under such a load, the figure would measure Senkei.
-		if slices.ContainsFunc(applied, func(step nemesis.Step) bool { return blame.HoldsBackWrites(step, r.At, until) }) {
-			continue
-		}
-
 		// The obvious figure to report is the time from the event to the recovery. But that can overstate
 		// the stall, because older writes that were in flight may have been acknowledged in between. So
 		// report the longest stretch of that time in which no write at all was acknowledged.
 		silence, _ := s.ended.gap(r.At, until)
 		r.Took = min(silence, until-r.At) // silence is rounded to bucketWidth
+
+		// If Senkei held back the writes, the store may have needed longer than it seems. Only an outage is worth a figure then.
+		if r.Took < outageMin && blame.Covered(s.heldBack, r.At, until) > 0 {
+			continue
+		}
+
 		r.Impaired = !slices.ContainsFunc(s.periods, func(p Period) bool {
 			return p.Health == Healthy && p.From <= event.effectiveAt && until <= p.To
 		})

@@ -28,6 +28,9 @@ const (
 // The start of the window is ignored, for the length of gracePeriod.
 func (e Expectation) checkCommits(seen runData, window history.Span) checker.Verdict {
 	from, to := window.Start+gracePeriod, window.End
+	if e.Is == "none" {
+		from = seen.afterGrace(window.Start)
+	}
 	answers := seen.answersBetween(from, to)
 	op, acknowledged := seen.firstWrite(from, to)
 	moved, growing := findCommitAdvance(answers)
@@ -35,7 +38,9 @@ func (e Expectation) checkCommits(seen runData, window history.Span) checker.Ver
 	// A silent client program casts doubt only on the verdict that writes failed when they should not have.
 	doubt := blame.UnclearWrite(seen.keys, from, to)
 	if e.Is == "some" && !acknowledged {
-		doubt = seen.excuse(blame.Expectation, from, to)
+		failure := missedStep(blame.Expectation, from, to)
+		failure.Lasted = seen.outageEnd(from)
+		doubt = seen.evidence.Excuse(failure)
 	}
 
 	switch {

@@ -1,8 +1,11 @@
 package expect
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
+	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/harness/blame"
 )
@@ -10,28 +13,52 @@ import (
 // evidence returns the records of the run that package blame needs.
 func (p Property) evidence(seen runData) blame.Run {
 	evidence := blame.Run{
-		Nodes: p.Nodes, Shortage: p.Shortage, Keys: seen.keys, Applied: p.Applied, Leader: seen.leaderBetween,
-	}
-	sumStalls(p.Observations, func(from, to time.Duration) {
-		evidence.Stalls = append(evidence.Stalls, history.Period{From: from, To: to})
-	})
-	for _, exit := range p.Exits {
-		evidence.Exits = append(evidence.Exits, blame.Exit(exit))
+		Keys: seen.keys, Applied: p.Applied, Leader: seen.leaderBetween, Exits: p.Exits,
+		Stalls: p.Stalls, HeldBack: blame.HeldBack(p.Applied, seen.keys),
 	}
 
 	// The deadlines follow from p.Periods, which know only the faults. An exit may excuse the store, but must not move a
 	// deadline to a time when the fault is over.
 	var withExits runData
 	if last := len(p.Periods) - 1; last >= 0 && len(p.Exits) > 0 {
-		withExits.periods = PeriodsWithDowntimes(p.Applied, p.Exits, p.Roles.For(p.Nodes), p.Periods[last].To)
+		var down []Downtime
+		for _, e := range p.Exits {
+			down = append(down, Downtime{e.Node, e.From, e.To})
+		}
+		withExits.periods = PeriodsWithDowntimes(p.Applied, down, p.Roles.For(p.Nodes), p.Periods[last].To)
 	}
 	evidence.KeptMajority = withExits.isHealthyDuring
 	return evidence
 }
 
-// excuse says why the store need not be to blame for having missed the demand between the two times, or returns "".
-func (r runData) excuse(demand blame.Demand, from, to time.Duration) string {
-	return r.evidence.Excuse(blame.Failure{Demand: demand, From: from, To: to})
+// unlessExcused returns the violation, or else an Unknown verdict that says why the store need not be to blame for f.
+func (r runData) unlessExcused(f blame.Failure, violation checker.Verdict) checker.Verdict {
+	if excuse := r.evidence.Excuse(f); excuse != "" {
+		return unknown("%s", excuse)
+	}
+	return violation
+}
+
+// checkGaps returns the verdict on the gaps in a service that may pause for at most [gracePeriod]. One gap without an excuse
+// is a violation, whatever excuses the others. ok is false if no gap is too long.
+func (r runData) checkGaps(
+	demand blame.Demand, gaps []history.Period, violation func(history.Period) checker.Verdict,
+) (v checker.Verdict, ok bool) {
+	slices.SortStableFunc(gaps, func(a, b history.Period) int { return cmp.Compare(b.To-b.From, a.To-a.From) })
+
+	for _, gap := range gaps {
+		if gap.To-gap.From <= gracePeriod {
+			break
+		}
+		ofGap := r.unlessExcused(blame.Failure{Demand: demand, From: gap.From, To: gap.To, Limit: gracePeriod}, violation(gap))
+		if ofGap.Status == checker.Invalid {
+			return ofGap, true
+		}
+		if !ok {
+			v, ok = ofGap, true
+		}
+	}
+	return v, ok
 }
 
 // leaderBetween returns the node that led the highest term in the polls of the interval, or "".

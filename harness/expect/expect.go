@@ -47,6 +47,8 @@ func Of(s nemesis.Schedule) []Expectation {
 	var all []Expectation
 	for i, step := range s {
 		for _, e := range step.Expect {
+			// Only Senkei writes scenes, and a saved one comes back from YAML without the mark.
+			e.Promised = e.Promised || step.Scene != ""
 			all = append(all, Expectation{
 				Step: i + 1, Expectation: e, Fault: step.Fault != nil, At: step.At, For: step.For,
 			})
@@ -70,16 +72,11 @@ type Property struct {
 	// Deviations holds the periods in which the faults were not as scheduled. An expectation that fails because of one
 	// is Unknown.
 	Deviations []nemesis.Deviation
-	// PromisedRecovery is the time within which the store promises that a majority serves, or 0 if it does not.
-	PromisedRecovery time.Duration
-
-	// Exits holds the times in which one of the Nodes may have been down because it had exited. An expectation that fails
-	// because of one is Unknown.
-	Exits []Downtime
+	// Exits holds the times in which one of the Nodes may have been down because it had exited.
+	Exits []blame.Exit
 	Nodes []history.NodeID
-	// Shortage, if not nil, quotes a line in which one of the given nodes logged that the machine denied it something.
-	// It returns "" if there is none.
-	Shortage func([]history.NodeID) string
+	// Stalls holds the times in which Senkei itself stood still, in order; see [Stalls].
+	Stalls []history.Period
 }
 
 // Name returns "expectations", the name under which the verdict is reported.
@@ -97,7 +94,7 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 
 	seen := runData{
 		observations: p.Observations, keys: keys, faults: faults, periods: p.Periods, applied: p.Applied,
-		terms: termsFor(p.Roles.For(nil)), lasting: p.Lasting, deviations: p.Deviations, promisedRecovery: p.PromisedRecovery,
+		terms: termsFor(p.Roles.For(nil)), lasting: p.Lasting, deviations: p.Deviations,
 	}
 	seen.evidence = p.evidence(seen)
 
@@ -185,16 +182,15 @@ func verdict(s checker.Status, format string, args ...any) checker.Verdict {
 // runData holds the records of a run that expectations are checked against: its status polls, operations and
 // faults.
 type runData struct {
-	observations     []Observation
-	keys             iter.Seq2[string, []history.Op]
-	faults           []history.Span
-	periods          []Period
-	applied          nemesis.Schedule
-	terms            healthTerms
-	lasting          []string // see Property.Lasting
-	deviations       []nemesis.Deviation
-	promisedRecovery time.Duration
-	evidence         blame.Run
+	observations []Observation
+	keys         iter.Seq2[string, []history.Op]
+	faults       []history.Span
+	periods      []Period
+	applied      nemesis.Schedule
+	terms        healthTerms
+	lasting      []string // see Property.Lasting
+	deviations   []nemesis.Deviation
+	evidence     blame.Run
 }
 
 // withoutCrashedNodes returns r without the polls of the nodes that never came back.

@@ -25,7 +25,7 @@ type scene struct {
 	history      history.History
 	periods      []Period
 	applied      nemesis.Schedule
-	promised     time.Duration
+	isPromised   bool // Senkei planned the expectation
 }
 
 // led returns the scene with the time at which the injection began, and the leader at that time.
@@ -59,13 +59,13 @@ func newScene(says statusFunc, ops ...history.Op) scene {
 // except that "logs" applies to a step without one.
 func (s scene) judge(what string) checker.Verdict {
 	of, is, _ := strings.Cut(what, ": ")
-	step := nemesis.Step{At: 4 * time.Second, For: 6 * time.Second, Expect: nemesis.Expectations{{Of: nemesis.Observable(of), Is: is}}}
+	step := nemesis.Step{At: 4 * time.Second, For: 6 * time.Second, Expect: nemesis.Expectations{{Of: nemesis.Observable(of), Is: is, Promised: s.isPromised}}}
 	if of != "logs" {
 		step.Fault = nemesis.Kill{}
 	}
 	return scan(Property{
 		Expected: Of(nemesis.Schedule{step}), Observations: s.observations, Periods: s.periods, Applied: s.applied,
-		PromisedRecovery: s.promised,
+		Stalls: Stalls(s.observations),
 	}, s.history)
 }
 

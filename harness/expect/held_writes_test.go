@@ -45,15 +45,38 @@ func TestHeldBackWritesMissNoExpectation(t *testing.T) {
 	}
 }
 
-func TestAStallOfSenkeiMissesNoExpectation(t *testing.T) {
-	s := newScene(growing, writesFailingAt("n2")...)
-	s.periods = []Period{{0, 16 * time.Second, Healthy}}
-	require.Equal(t, checker.Invalid, s.judge("recovers-within: 5s").Status)
+func TestWritesThatWereSentUnderALoadShowAnOutage(t *testing.T) {
+	load := killWithLoad(nemesis.StrandedWrites)
 
-	s.observations = slices.DeleteFunc(s.observations, func(o Observation) bool {
-		return o.Asked > 4*time.Second && o.Asked < 10*time.Second
-	})
-	require.Equal(t, checker.Unknown, s.judge("recovers-within: 5s").Status)
+	sent := measure(load, 16*time.Second, writesFailingAt("n2"))
+	require.Len(t, sent.Outages, 1)
+	require.InDelta(t, 6, sent.Healthy.Silence.Seconds(), 0.2)
+	require.InDelta(t, 6, sent.Recoveries[0].Took.Seconds(), 0.2)
+
+	partly := measure(load, 16*time.Second, withoutOps(writesFailingAt("n2"), 6, 10))
+	require.InDelta(t, 2, partly.Healthy.Silence.Seconds(), 0.2)
+
+	promising := Availability{Nodes: five, Applied: load, Periods: Periods(load, five, 16*time.Second), Within: 3 * time.Second}
+	require.Equal(t, checker.Unknown, scan(promising, history.History{Ops: writesFailingAt("n2")}).Status)
+	require.Equal(t, checker.Unknown, scan(promising, history.History{Ops: withoutOps(writesFailingAt("n2"), 4, 6)}).Status)
+	require.Equal(t, checker.Valid, scan(promising, history.History{Ops: withoutOps(writesFailingAt("n2"), 6, 10)}).Status)
+}
+
+func TestHeldBackWritesExcuseOnlyTheirOwnTime(t *testing.T) {
+	for heldFrom, want := range map[float64]checker.Status{5: checker.Unknown, 7: checker.Invalid} {
+		s := newScene(growing, withoutOps(writesFailingAt("n2"), heldFrom, 10)...)
+		s.applied, s.periods = killWithLoad(nemesis.StrandedWrites), []Period{{0, 16 * time.Second, Healthy}}
+		require.Equal(t, want, s.judge("available: true").Status, "held from %v s", heldFrom)
+	}
+}
+
+func TestOnlyItsOriginMakesAnExpectationAPromise(t *testing.T) {
+	// One early write fails. That misses a written expectation, but is too little to show a broken promise.
+	s := newScene(growing, write(10.5, 10.6, history.Failed), write(15, 15.1, history.OK))
+	require.Equal(t, checker.Invalid, s.judge("recovers-within: 3s").Status)
+
+	s.isPromised = true
+	require.Equal(t, checker.Unknown, s.judge("recovers-within: 3s").Status)
 }
 
 func TestAMajorityIsBlamedOnlyIfItWasAskedToWrite(t *testing.T) {
@@ -83,7 +106,7 @@ func TestAMajorityIsBlamedOnlyIfItWasAskedToWrite(t *testing.T) {
 		send(write(12, 12.1, history.OK), "n2")
 
 		s := newScene(c.status, ops...)
-		s.applied, s.periods, s.promised = killWithLoad(""), []Period{{0, 16 * time.Second, Healthy}}, 5*time.Second
+		s.applied, s.periods, s.isPromised = killWithLoad(""), []Period{{0, 16 * time.Second, Healthy}}, true
 		require.Equal(t, c.want, s.judge("recovers-within: 5s").Status, name)
 	}
 }

@@ -15,7 +15,7 @@ import (
 //   - the moments at which an operation showed that the store did not serve.
 //
 // An empty bucket does not always mean that the store was unavailable: Senkei itself may have been stalled
-// (see sumStalls), or have held back the writes. Such a bucket is marked as unobserved, and does not count as a
+// (see Stalls), or have held back the writes. Such a bucket is marked as unobserved, and does not count as a
 // gap in service.
 
 // bucketWidth is the bucket width of a timeHistogram.

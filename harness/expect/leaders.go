@@ -55,23 +55,15 @@ func (e Expectation) checkNewLeader(seen runData, window history.Span) checker.V
 		return unknown("%s had taken the lead from %s%s just before the fault began",
 			before.Node, led, before.inTerm())
 	default:
-		return seen.unlessExcused(window.Start, window.End, violated(
+		return seen.unlessExcused(missedStep(blame.Election, window.Start, window.End), violated(
 			"a new leader after %s was expected between %s and %s; none was seen",
 			before.Node, formatTime(window.Start), formatTime(window.End)))
 	}
 }
 
-// unlessExcused returns the violation of a store that elected no leader between the two times, or else its excuse.
-func (r runData) unlessExcused(from, to time.Duration, violation checker.Verdict) checker.Verdict {
-	if excuse := r.excuse(blame.Election, from, to); excuse != "" {
-		return unknown("%s", excuse)
-	}
-	return violation
-}
-
 // checkNoLeader checks that no node claims leadership after the grace period.
 func (e Expectation) checkNoLeader(seen runData, window history.Span) checker.Verdict {
-	from := window.Start + gracePeriod
+	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
 		return seen.tooFewAnswers(from, window.End)
@@ -87,7 +79,7 @@ func (e Expectation) checkNoLeader(seen runData, window history.Span) checker.Ve
 //
 // The first gracePeriod of the window is not checked, because the nodes may still be reacting to the fault.
 func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.Verdict {
-	from := window.Start + gracePeriod
+	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
 		return seen.tooFewAnswers(from, window.End)
@@ -104,23 +96,31 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))
 	}
 
-	leaderless := func(from, to time.Duration) checker.Verdict {
-		return seen.unlessExcused(from, to, violated("a leader was expected all the time; no node led between %s and %s",
-			formatTime(from), formatTime(to)))
+	// No gap is known to have lasted beyond the last poll.
+	end := min(window.End, seen.observations[len(seen.observations)-1].Told)
+	var gaps []history.Period
+	latest := from
+	for _, o := range answers {
+		if o.Leads {
+			gaps, latest = append(gaps, history.Period{From: latest, To: o.Told}), o.Told
+		}
+	}
+	gaps = append(gaps, history.Period{From: latest, To: end})
+
+	leaderless := func(gap history.Period) checker.Verdict {
+		return violated("a leader was expected all the time; no node led between %s and %s",
+			formatTime(gap.From), formatTime(gap.To))
+	}
+	if v, isTooLong := seen.checkGaps(blame.Election, gaps, leaderless); isTooLong {
+		return v
+	}
+	if window.End-end > gracePeriod {
+		return unknown("the run ended before %s", formatTime(window.End))
 	}
 
-	hasLeader, latest := false, from
-	for _, o := range answers {
-		if !o.Leads {
-			continue
-		}
-		if gap := o.Told - latest; gap > gracePeriod {
-			return leaderless(latest, o.Told)
-		}
-		hasLeader, latest = true, o.Told
-	}
-	if !hasLeader || window.End-latest > gracePeriod {
-		return leaderless(latest, window.End)
+	// A window that is no longer than the allowed gap would otherwise pass without any leader.
+	if latest == from {
+		return seen.unlessExcused(missedStep(blame.Election, from, end), leaderless(gaps[0]))
 	}
 	newest, _ := latestLeader(answers)
 	return met("%s led%s, and no two nodes led in one term", newest.Node, newest.inTerm())

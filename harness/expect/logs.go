@@ -30,6 +30,11 @@ func (e Expectation) checkLogs(seen runData, span history.Span) checker.Verdict 
 	nodes := nodesOf(seen.observations)
 	entries, text := minCommitGrowth(nodes, answers)
 	if text != "" {
+		// The logs get back the time in which Senkei stood still.
+		end := seen.after(span.Start, span.End-span.Start)
+		if _, stillText := minCommitGrowth(nodes, seen.answersBetween(span.Start, end)); stillText == "" {
+			return unknown("%s until %s, but Senkei itself stood still for %s", text, formatTime(span.End), formatTime(end-span.End))
+		}
 		return violated("every log was expected to grow between %s and %s; %s",
 			formatTime(span.Start), formatTime(span.End), text)
 	}

@@ -29,7 +29,7 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 
 	// A store that promises to serve must not stop for good after its first writes, which may have come before it noticed
 	// the fault.
-	if e.Fault && e.Within() == seen.promisedRecovery {
+	if e.Fault && e.Promised {
 		last, served := seen.lastWrite(window.Start, window.End)
 		if served && last.End+e.Within() < window.End && seen.isHealthyDuring(last.End, window.End) {
 			moments = append(moments, last.End)
@@ -73,8 +73,8 @@ func (e Expectation) checkMissedDeadline(seen runData, window history.Span, from
 			e.Within(), formatTime(from), seen.terms.condition)
 	}
 
-	failure := blame.Failure{Demand: blame.Expectation, From: from, To: deadline}
-	if e.Within() == seen.promisedRecovery {
+	failure := blame.Failure{Demand: blame.Expectation, From: from, To: deadline, Limit: e.Within(), Lasted: seen.outageEnd(from)}
+	if e.Promised {
 		failure.Demand = blame.Majority
 	}
 	if deviation, found := e.findDeviation(seen, history.Span{Start: from, End: deadline}); found {
@@ -96,6 +96,22 @@ func (e Expectation) checkMissedDeadline(seen runData, window history.Span, from
 		window.Text, e.Within(), formatTime(from), seen.terms.condition)
 	v.Summary = "a majority did not serve"
 	return v
+}
+
+// outageEnd returns the time at which the first write after "from" succeeded, unless the majority was lost or the clients
+// stopped before then. It returns "from" if there was no healthy majority at that time.
+func (r runData) outageEnd(from time.Duration) time.Duration {
+	end := from
+	for _, p := range r.periods {
+		if p.Health == Healthy && p.From <= from && from < p.To {
+			end = p.To
+		}
+	}
+
+	if write, served := r.firstWrite(from, end); served {
+		return write.End
+	}
+	return end
 }
 
 // firstHealthy returns the earliest time t >= "from" at which the cluster is Healthy. If the cluster is never
@@ -134,7 +150,7 @@ func (r runData) clientsStoppedBefore(at time.Duration) bool {
 // write may succeed once the nodes have had time to notice the fault.
 func (e Expectation) checkAvailable(seen runData, window history.Span) checker.Verdict {
 	if e.Is == "false" {
-		from := window.Start + gracePeriod
+		from := seen.afterGrace(window.Start)
 		op, served := seen.firstWrite(from, window.End)
 		unparsed := blame.UnclearWrite(seen.keys, from, window.End)
 		switch {
@@ -151,13 +167,13 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 	if !seen.observedUntil(window.End) {
 		return unknown("the run ended before %s", formatTime(window.End))
 	}
-	longest, since := seen.longestGap(window.Start, window.End)
-	if longest > gracePeriod {
-		if doubt := seen.excuse(blame.Expectation, since, since+longest); doubt != "" {
-			return unknown("%s", doubt)
-		}
+	gaps := seen.writeGaps(window.Start, window.End)
+	unserved := func(gap history.Period) checker.Verdict {
 		return violated("writes were expected to succeed all the time; none did for %s from %s on",
-			formatDelay(longest), formatTime(since))
+			formatDelay(gap.To-gap.From), formatTime(gap.From))
+	}
+	if v, isTooLong := seen.checkGaps(blame.Expectation, gaps, unserved); isTooLong {
+		return v
 	}
 
 	// A window that is no longer than the allowed gap would otherwise pass without any write.
@@ -167,13 +183,17 @@ func (e Expectation) checkAvailable(seen runData, window history.Span) checker.V
 				gracePeriod, formatTime(window.Start))
 		}
 	}
+
+	var longest time.Duration
+	for _, gap := range gaps {
+		longest = max(longest, gap.To-gap.From)
+	}
 	return met("writes succeeded from %s to %s, longest gap %s",
 		formatTime(window.Start), formatTime(window.End), formatDelay(longest))
 }
 
-// longestGap returns the length and start of the longest part of [from, to] without an acknowledged write, to the
-// nearest bucketWidth.
-func (r runData) longestGap(from, to time.Duration) (longest, since time.Duration) {
+// writeGaps returns the parts of [from, to] without an acknowledged write, to the nearest bucketWidth.
+func (r runData) writeGaps(from, to time.Duration) (gaps []history.Period) {
 	acknowledged := newTimeHistogram(from, to)
 	for _, ops := range r.keys {
 		for _, op := range ops {
@@ -182,5 +202,9 @@ func (r runData) longestGap(from, to time.Duration) (longest, since time.Duratio
 			}
 		}
 	}
-	return acknowledged.gap(from, to)
+
+	for g := range acknowledged.gaps(from, to) {
+		gaps = append(gaps, history.Period{From: g.from, To: g.to})
+	}
+	return gaps
 }

@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/blame"
 )
 
 // Served checks that the store serves clients again once all faults are healed. A store that stops
@@ -75,8 +76,7 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 	}
 	v.Status, v.Summary = checker.Unknown, checker.NothingProved
 	silent := t.end - max(t.last, t.lastUnparsed.End, s.Healed)
-	var busy time.Duration
-	sumStalls(s.Observations, func(from, to time.Duration) { busy += max(0, to-max(from, s.Healed)) })
+	busy := blame.Covered(Stalls(s.Observations), s.Healed, t.end)
 	long := s.Healed > 0 && (s.Exited || silent-busy >= s.Within)
 
 	// The store may have served between the last fault and s.Healed, so the sentences name the time that was judged.

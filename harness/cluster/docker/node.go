@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/netip"
 	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -72,8 +73,8 @@ func (p *program) expectExit() {
 // each calls the given function for every program of the node, concurrently.
 func (n *node) each(do func(*program) error) error { return live.SideBySide(n.programs, do) }
 
-// killedExitCode is the exit code of a container that SIGKILL ended.
-const killedExitCode = 128 + 9
+// killedExitCodes holds the exit codes of a container that SIGKILL or SIGTERM ended.
+var killedExitCodes = []int{128 + 9, 128 + 15}
 
 // state returns the state of the program's container. As a side effect, it records an unexpected exit of the
 // program in p.crashes.
@@ -95,7 +96,7 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 		p.crashes = append(p.crashes, cluster.ExitError{
 			Text:   p.name + " " + how,
 			Line:   line,
-			Killed: info.State.OOMKilled || info.State.ExitCode == killedExitCode,
+			Killed: info.State.OOMKilled || slices.Contains(killedExitCodes, info.State.ExitCode),
 		})
 	}
 	return info.State, nil

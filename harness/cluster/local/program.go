@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -110,8 +111,8 @@ func (p *program) runningProcess() (*process, error) {
 	return nil, errors.New(why)
 }
 
-// killedStatus is how package os describes a process that SIGKILL ended.
-const killedStatus = "signal: killed"
+// killedStatuses is how package os describes a process that SIGKILL or SIGTERM ended, and a shell whose child they ended.
+var killedStatuses = []string{"signal: killed", "signal: terminated", "exit status 137", "exit status 143"}
 
 // allCrashes returns a description of each crash of the program. A crash is an exit that the harness neither
 // caused nor allowed.
@@ -128,7 +129,7 @@ func (p *program) allCrashes() []cluster.ExitError {
 	return append(p.crashes, cluster.ExitError{
 		Text:   p.withName(fmt.Sprintf("exited on its own: %s; %s", status, clause)),
 		Line:   line,
-		Killed: status == killedStatus,
+		Killed: slices.Contains(killedStatuses, status),
 	})
 }
 

@@ -4,6 +4,9 @@
 // A time without writes makes a run INVALID only if the store has missed a [Demand], and none of the excuses below
 // applies. With an excuse, the run is UNKNOWN, and its verdict quotes the excuse.
 //
+// An excuse needs a fact. Those about the machine are a signal that Senkei did not send, Docker's report of a kill for
+// memory, the error of which a node died, and Senkei's own measured stalls. A phrase in a log excuses nothing.
+//
 // Only [history.Op.Wrote] shows that the store accepts writes, whatever the workload. A read, a read-only transaction, a
 // refused compare-and-set or a dequeue from an empty queue does not.
 //
@@ -68,18 +71,16 @@ var excuses = []struct {
 }{
 	// The faults were not as scheduled: one was unconfirmed, unhealed or late, and the store has not served since.
 	{duringFaults, Run.deviation},
-	// A node exited although no fault told it to, as when the kernel kills it. It either did so during the time in
-	// question, or no healthy majority was left without it.
+	// The machine ended a node, either during the time in question, or so that no healthy majority was left. Or a node had
+	// exited on its own before a fault, which then took the majority away.
 	{duringFaults | Election, Run.exit},
 
 	// The store may have accepted a write whose answer Senkei did not understand.
 	{duringFaults | AnyWrite, Run.unclearAnswer},
 	// Only writes of silent client programs failed, and the programs may be what hangs.
 	{duringFaults, Run.silentClient},
-	// Senkei held back the writes, because a step's load says so.
-	{duringFaults, Run.heldWrites},
-	// Senkei itself stood still for most of the time.
-	{duringFaults, Run.stall},
+	// The outage is within its limit without the time in which Senkei stood still, or held back all writes.
+	{duringFaults | Election, Run.unobserved},
 	// Nobody asked the store in vain: no request failed or had to wait, apart from a few to nodes under a fault.
 	{Expectation, Run.idleClients},
 	// The nodes that might have accepted a write got none in the second half of the time: the rate was low, their clients
@@ -88,22 +89,22 @@ var excuses = []struct {
 	// Fewer than [FailuresMin] writes were tried.
 	{AnyWrite, Run.fewAttempts},
 
-	// A node was down in the end, and the store may need it.
+	// A node was down in the end, and the store may need it. A store that promises to serve with a majority needs no
+	// minority for a write.
 	{AnyWrite | EveryRequest, Run.neededNode},
 	// A node cannot start, but it was upgraded, or hit by one of the user's own faults.
 	{AnyOperation | Restart, Run.damagedNode},
 	// A fault may still be in force, or a correct store need not survive it.
 	{afterFaults, Run.lastingFault},
-	// A node logged that the machine denied it memory, disk space, files or its port. After the faults, it also counts if
-	// something outside the run killed a node at any time. It excuses no Expectation, whose own step may have caused it.
-	{Majority | AnyWrite | EveryRequest, Run.machine},
+	// The machine ended a node at any time.
+	{AnyWrite | EveryRequest, Run.machine},
 	// Senkei chose the requests, and they may not suit the user's own workload.
 	{EveryRequest, Run.ownWorkload},
 	// Senkei did not start the nodes, so the route to them may be broken.
 	{AnyOperation | EveryRequest, Run.endpoints},
 	// A node was down, and was not shown to be unable to start.
 	{AnyOperation, Run.untriedRestart},
-	// The machine denied something to a node that is down, or something outside the run killed it.
+	// The machine ended a node that is down.
 	{AnyOperation | Restart, Run.machineOfDownNodes},
 }
 
@@ -117,6 +118,10 @@ type Failure struct {
 
 	// During the faults, From and To bound the time in which a write was due.
 	From, To time.Duration
+	// Limit is how long the store may go without service.
+	Limit time.Duration
+	// Lasted, if it is later than To, is the time up to which the store was seen not to serve.
+	Lasted time.Duration
 	// Until, if it is later than To, is how long the store went on to accept no write under the same fault.
 	Until time.Duration
 	// Deviation describes a fault that was not as scheduled, and may have been in force in that time.
@@ -165,16 +170,14 @@ func Owed(healthy history.Period, promisesMajority bool, faults nemesis.Schedule
 
 // Run holds the evidence from which excuses follow.
 type Run struct {
-	Nodes []history.NodeID
-	// Shortage quotes a line in which one of the nodes logged that the machine denied it something, or returns "". It may
-	// be nil.
-	Shortage func([]history.NodeID) string
+	// Deaths lists the nodes that the machine ended.
+	Deaths []Death
 
 	// These fields are needed for the demands during the faults.
 	Keys    iter.Seq2[string, []history.Op]
 	Applied nemesis.Schedule
-	// Stalls lists the times in which Senkei itself stood still.
-	Stalls []history.Period
+	// Stalls lists the times in which Senkei itself stood still, and HeldBack those that [HeldBack] returns.
+	Stalls, HeldBack []history.Period
 	// Leader returns the node that the status polls of an interval show to lead, or "".
 	Leader func(from, to time.Duration) history.NodeID
 	// Exits lists the times in which a node was down because it had exited.
@@ -185,16 +188,16 @@ type Run struct {
 	// These fields are needed for the demands after the faults.
 	// Down lists the nodes that were not up in the end, and Unstartable those of them that have had all their time to start.
 	Down, Unstartable []history.NodeID
-	// Exited lists the nodes that exited on their own, and Killed those of them that something outside the run killed.
-	Exited, Killed []history.NodeID
 	// Opaque lists the user's own faults whose effects Senkei cannot know.
 	Opaque []nemesis.Definition
 	// Unsurvivable describes the first fault that a correct store need not recover from, if there was one.
 	Unsurvivable string
 
-	IsHealed       bool // every fault was healed
-	IsInterrupted  bool
-	IsExternal     bool // Senkei did not start the nodes
-	HasUpgrades    bool
-	HasOwnWorkload bool // the workload is not built in
+	NeedsNoDownNode bool // the store promises that a majority serves, and one was up in the end
+	HasExits        bool // some node exited on its own
+	IsHealed        bool // every fault was healed
+	IsInterrupted   bool
+	IsExternal      bool // Senkei did not start the nodes
+	HasUpgrades     bool
+	HasOwnWorkload  bool // the workload is not built in
 }

@@ -59,7 +59,7 @@ func refused(f history.Func, n history.NodeID, at time.Duration) history.Op {
 	return request(f, n, at, at+time.Millisecond, history.Failed)
 }
 
-func TestAnExitExcusesOnlyTheOutageThatItMayHaveCaused(t *testing.T) {
+func TestADeathExcusesOnlyTheOutageThatItMayHaveCaused(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, to                time.Duration
 		keptMajority, isExcused bool
@@ -72,13 +72,43 @@ func TestAnExitExcusesOnlyTheOutageThatItMayHaveCaused(t *testing.T) {
 		"it came afterwards":            {31 * s, 40 * s, false, false},
 	} {
 		r := runOf(refused(history.Write, "n2", 28*s))
-		r.Exits = []Exit{{"n3", c.from, c.to}}
+		r.Exits = []Exit{{Node: "n3", From: c.from, To: c.to}}
 		r.KeptMajority = func(time.Duration, time.Duration) bool { return c.keptMajority }
 
 		for _, demand := range []Demand{Expectation, Election, Majority} {
 			assert.Equal(t, c.isExcused, r.Excuse(outage(demand)) != "", name)
 		}
 	}
+}
+
+func TestANodesOwnExitExcusesOnlyALaterFault(t *testing.T) {
+	for from, isExcused := range map[time.Duration]bool{5 * s: true, 21 * s: false} {
+		r := runOf(refused(history.Write, "n2", 28*s))
+		r.Exits = []Exit{{Node: "n3", From: from, To: 40 * s, IsOwn: true}}
+		r.KeptMajority = func(time.Duration, time.Duration) bool { return false }
+
+		for _, demand := range []Demand{Expectation, Election, Majority} {
+			assert.Equal(t, isExcused, r.Excuse(outage(demand)) != "", "an exit at %v", from)
+		}
+	}
+}
+
+func TestANodeThatIsDownExcusesNoPromisedMajority(t *testing.T) {
+	for _, demand := range []Demand{AnyOperation, AnyWrite} {
+		r, f := Run{Down: []history.NodeID{"n3"}, IsHealed: true}, Failure{Demand: demand, Attempts: FailuresMin}
+		assert.NotEmpty(t, r.Excuse(f))
+
+		r.NeedsNoDownNode = true
+		assert.Empty(t, r.Excuse(f))
+
+		r.Deaths = []Death{{"n3", "Something killed it"}}
+		assert.NotEmpty(t, r.Excuse(f))
+	}
+}
+
+func TestOverlappingPeriodsCountOnce(t *testing.T) {
+	periods := []history.Period{{From: 4 * s, To: 9 * s}, {From: s, To: 5 * s}, {From: 2 * s, To: 3 * s}, {From: 11 * s, To: 20 * s}}
+	assert.Equal(t, 8*s, Covered(periods, 2*s, 12*s))
 }
 
 func TestOnlyLateWritesThatHadToSucceedAccuseAMajority(t *testing.T) {
@@ -90,6 +120,7 @@ func TestOnlyLateWritesThatHadToSucceedAccuseAMajority(t *testing.T) {
 		until     time.Duration
 		isExcused bool
 	}{
+		"nobody writes":               {isExcused: true},
 		"a late write fails":          {ops: []history.Op{refused(history.Write, "n2", 27*s)}},
 		"an early write fails":        {ops: []history.Op{refused(history.Write, "n2", 21*s)}, isExcused: true},
 		"the leader's clients wait":   {ops: slices.Concat(deadNode, []history.Op{lost}), isExcused: true},
@@ -132,10 +163,8 @@ func TestAnExpectationIsMissedOnlyIfAClientAskedInVain(t *testing.T) {
 	}
 }
 
-func TestAShortageExcusesThePromiseButNoWrittenExpectation(t *testing.T) {
-	r := runOf(refused(history.Write, "n2", 27*s))
-	r.Shortage = func([]history.NodeID) string { return "too many open files" }
-
-	assert.Contains(t, r.Excuse(outage(Majority)), "too many open files")
-	assert.Empty(t, r.Excuse(outage(Expectation)), "the step's own fault may have filled the disk")
+func TestAFaultHitsItsTargetsWhileItIsInjected(t *testing.T) {
+	r := runOf(refused(history.Write, "n1", 21*s))
+	r.Applied[0].Begun, r.Applied[0].At = 20*s, 22*s
+	assert.NotEmpty(t, r.Excuse(outage(Expectation)))
 }

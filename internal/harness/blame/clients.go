@@ -3,13 +3,11 @@ package blame
 import (
 	"fmt"
 	"iter"
-	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 // This file finds the excuses that lie with Senkei and its clients: they did not ask the store to write, or did not get its
@@ -74,36 +72,6 @@ func (r Run) silentClient(f Failure) (excuse string) {
 	return excuse
 }
 
-// HoldsBackWrites reports whether the load of an applied step held back writes at some time between from and to.
-func HoldsBackWrites(s nemesis.Step, from, to time.Duration) bool {
-	return s.Load.HoldsBackWrites() && s.Start() < to && s.At+s.For > from
-}
-
-// middle returns the time at which the second half of the failure begins.
-func (f Failure) middle() time.Duration { return f.From + (f.To-f.From)/2 }
-
-// heldWrites looks for a load that may be the reason why no write succeeded. That is no excuse if the nodes that its
-// fault spared still got a write late in the interval.
-func (r Run) heldWrites(f Failure) string {
-	for _, s := range r.Applied {
-		if HoldsBackWrites(s, f.middle(), f.To) && !r.failedLateWrite(f, nemesis.HitBy(s.Fault)) {
-			return fmt.Sprintf("`load: %s` held back the writes between %s and %s", s.Load, formatTime(f.From), formatTime(f.To))
-		}
-	}
-	return ""
-}
-
-// failedLateWrite reports whether a node other than the given ones failed a write in the second half of f.
-func (r Run) failedLateWrite(f Failure, except []history.NodeID) bool {
-	for op := range writes(r.Keys) {
-		overlaps := op.Start < f.To && op.End >= f.middle()
-		if overlaps && op.Outcome != history.OK && !slices.Contains(except, op.Node) {
-			return true
-		}
-	}
-	return false
-}
-
 // longWait is how long a request must wait for its answer to show that the store does not serve.
 const longWait = 500 * time.Millisecond
 
@@ -141,18 +109,6 @@ func (r Run) idleClients(f Failure) string {
 		return ""
 	}
 	return fmt.Sprintf("no client tried to write at a healthy node between %s and %s", formatTime(f.From), formatTime(f.To))
-}
-
-// stall says so if Senkei itself stood still for most of the interval, as on a laptop that slept.
-func (r Run) stall(f Failure) string {
-	var stalled time.Duration
-	for _, s := range r.Stalls {
-		stalled += max(0, min(s.To, f.To)-max(s.From, f.From))
-	}
-	if stalled <= (f.To-f.From)/2 {
-		return ""
-	}
-	return fmt.Sprintf("Senkei itself stood still for %s between %s and %s", formatTime(stalled), formatTime(f.From), formatTime(f.To))
 }
 
 // formatTime formats a time since the start of the run.

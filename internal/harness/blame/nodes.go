@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/history"
+	"senkei/nemesis"
 )
 
 // This file finds the excuses that lie with the faults, the machine and the user's setup.
@@ -17,10 +18,19 @@ func (Run) deviation(f Failure) string {
 	return fmt.Sprintf("no write succeeded within %v of %s, but %s", f.To-f.From, formatTime(f.From), f.Deviation)
 }
 
+// Death is an exit that the machine caused: something outside the run killed the node, or it died of a lack of memory,
+// disk space, files or its port.
+type Death struct {
+	Node  history.NodeID
+	Cause string // a sentence without its full stop
+}
+
 // Exit is a time in which a node was down because it had exited. The exit itself came up to [ExitUncertainty] after From.
 type Exit struct {
 	Node     history.NodeID
 	From, To time.Duration
+	// IsOwn is set if the node chose to exit, and neither the machine nor a fault explains that.
+	IsOwn bool
 }
 
 // ExitUncertainty is how long a run may take to notice an exit, since it inspects the nodes only now and then.
@@ -34,12 +44,24 @@ func (r Run) exit(f Failure) string {
 
 		// The loss of a node may cost an election, for which the store has not had its whole time.
 		isRecent := e.From+ExitUncertainty >= f.From
-		if isRecent || !r.KeptMajority(f.From, f.To) {
-			return fmt.Sprintf("the store did not serve between %s and %s, but %s had exited, and no fault did that",
-				formatTime(f.From), formatTime(f.To), e.Node)
+		lostMajority := !r.KeptMajority(f.From, f.To)
+		unserved := fmt.Sprintf("the store did not serve between %s and %s", formatTime(f.From), formatTime(f.To))
+		switch {
+		case !e.IsOwn && (isRecent || lostMajority):
+			return fmt.Sprintf("%s, but %s had exited, and the store need not be the cause", unserved, e.Node)
+		case lostMajority && r.beganFaultAfter(e, f):
+			return fmt.Sprintf("%s, but %s had exited before the fault, which so left no majority", unserved, e.Node)
 		}
 	}
 	return ""
+}
+
+// beganFaultAfter reports whether a fault that was in force during f may have begun after the exit. Senkei has then taken
+// more nodes away than it meant to.
+func (r Run) beganFaultAfter(e Exit, f Failure) bool {
+	return slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
+		return e.From <= s.Start() && s.Start() < f.To && s.At+s.For > f.From
+	})
 }
 
 // OwnWorkload is the excuse for a workload that is not built in, whose rules the probe does not know.
@@ -59,8 +81,8 @@ func (r Run) endpoints(Failure) string {
 	return "Senkei did not start the nodes, so the way to them may be broken: check the endpoints"
 }
 
-func (r Run) neededNode(Failure) string {
-	if len(r.Down) == 0 {
+func (r Run) neededNode(f Failure) string {
+	if len(r.Down) == 0 || f.Demand == AnyWrite && r.NeedsNoDownNode {
 		return ""
 	}
 	return fmt.Sprintf("The store may need %s, which was down", r.Down[0])
@@ -68,13 +90,13 @@ func (r Run) neededNode(Failure) string {
 
 func (r Run) untriedRestart(Failure) string {
 	for _, n := range r.Down {
-		if !slices.Contains(r.Unstartable, n) {
+		if !slices.Contains(r.Unstartable, n) && !r.NeedsNoDownNode {
 			return fmt.Sprintf("%s was down, and may only have needed a restart", n)
 		}
 	}
 
 	// An interrupted run does not get to find out which nodes are down.
-	if len(r.Down) == 0 && r.IsInterrupted && len(r.Exited) > 0 {
+	if len(r.Down) == 0 && r.IsInterrupted && r.HasExits {
 		return "A node had exited, and may only have needed a restart"
 	}
 	return ""
@@ -113,23 +135,18 @@ func (r Run) lastingFault(Failure) string {
 	}
 }
 
-func (r Run) machine(Failure) string { return r.machineOf(r.Nodes) }
-
-func (r Run) machineOfDownNodes(Failure) string { return r.machineOf(r.Down) }
-
-// machineOf says how the machine may have made one of the nodes fail.
-func (r Run) machineOf(nodes []history.NodeID) string {
-	for _, n := range r.Killed {
-		if slices.Contains(nodes, n) {
-			return fmt.Sprintf("Something outside the run killed %s, perhaps for lack of memory", n)
-		}
-	}
-
-	if r.Shortage == nil {
+func (r Run) machine(Failure) string {
+	if len(r.Deaths) == 0 {
 		return ""
 	}
-	if line := r.Shortage(nodes); line != "" {
-		return "The cause may be the machine: " + line
+	return r.Deaths[0].Cause
+}
+
+func (r Run) machineOfDownNodes(Failure) string {
+	for _, d := range r.Deaths {
+		if slices.Contains(r.Down, d.Node) {
+			return d.Cause
+		}
 	}
 	return ""
 }

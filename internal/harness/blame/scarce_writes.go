@@ -22,6 +22,9 @@ type nodeRequests struct {
 	isWaiting    bool // an earlier request was still open
 }
 
+// middle returns the time at which the second half of the failure begins.
+func (f Failure) middle() time.Duration { return f.From + (f.To-f.From)/2 }
+
 // scarceWrites says so if a node that might have accepted a late write got none.
 func (r Run) scarceWrites(f Failure) string {
 	middle := f.middle()
@@ -51,7 +54,7 @@ func (r Run) scarceWrites(f Failure) string {
 	switch {
 	case hasWaiting:
 		remedy = "lower --op-timeout"
-	case total >= ampleWritesPerNode*len(byNode), total > 0 && !hasUnasked:
+	case total > 0 && (total >= ampleWritesPerNode*len(byNode) || !hasUnasked):
 		return ""
 	}
 	return fmt.Sprintf("no write succeeded between %s and %s, but the clients sent too few to blame the store: in `senkei run`, %s",
@@ -99,9 +102,9 @@ func mayHoldLock(ops []history.Op, at time.Duration) bool {
 	})
 }
 
-// isHit reports whether a fault was in force on node n at the given time.
+// isHit reports whether a fault was being injected or was in force on node n at the given time.
 func (r Run) isHit(n history.NodeID, at time.Duration) bool {
 	return slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
-		return s.At <= at && at < s.At+s.For && slices.Contains(nemesis.HitBy(s.Fault), n)
+		return s.Start() <= at && at < s.At+s.For && slices.Contains(nemesis.HitBy(s.Fault), n)
 	})
 }

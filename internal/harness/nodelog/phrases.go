@@ -17,9 +17,11 @@ var (
 		"no space left on device", "No space left on device", "disk quota exceeded", "Disk quota exceeded",
 		"not enough space on the disk",
 	}
-	// Shortage holds the signs that the machine denied a node something: disk space, memory, files or its port.
+	// Shortage holds the errors with which the machine denies a node something: disk space, memory, files or its port.
+	// They excuse only a node that died of them; see [Logs.DiedOf].
 	Shortage = slices.Concat(FullDisk, Phrases{
-		"out of memory", "Out of memory", "OutOfMemoryError", "cannot allocate memory", "Cannot allocate memory",
+		"out of memory", "Out of memory", "cannot allocate memory", "Cannot allocate memory",
+		"java.lang.OutOfMemoryError", " MemoryError", "std::bad_alloc", "memory allocation of ",
 		"too many open files", "Too many open files", "failed to create new OS thread",
 		"address already in use", "Address already in use", "Address in use", "Only one usage of each socket address",
 	})
