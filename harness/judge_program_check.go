@@ -2,9 +2,11 @@ package harness
 
 import (
 	"fmt"
+	"io"
 	"iter"
+	"os"
+	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"senkei/checker"
@@ -12,6 +14,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/signature"
 	"senkei/internal/harness/assertions"
+	"senkei/internal/harness/nodelog"
 )
 
 // failedProgramCheck is the kind of the verdict on a failed assertion or a forbidden line of a user's program.
@@ -26,7 +29,33 @@ func programChecksHeld(r Recorded) (checker.Property, error) {
 	if !r.Test.WorkloadProgram && outcome.Failure == nil && outcome.Doubt == "" {
 		return nil, nil
 	}
+
+	if outcome.Warning != "" && outcome.Doubt == "" {
+		r.Test.ProgramOutcome.Doubt = r.findDoubtInWorkloadLog()
+	}
 	return asProperty(programProperty{r.Test})
+}
+
+// findDoubtInWorkloadLog returns the doubt that the errors in the stored output of the workload program raise, or "".
+func (r Recorded) findDoubtInWorkloadLog() string {
+	allowed, _ := nodelog.Compile(r.Test.Logs.Allow) // noCrashes reports a bad pattern
+	tally := assertions.Tally{
+		FailPattern: func(string) string { return "" }, // the run has looked for those
+		IsAllowed:   allowed.Match, Mask: r.Dir.files().Masker(), Logs: r.Test.Logs,
+	}
+	reporter := tally.NewReporter(false, io.Discard)
+
+	log, err := os.Open(filepath.Join(string(r.Dir), "workload.log"))
+	if err == nil {
+		defer log.Close()
+		_, err = io.Copy(reporter.NewStream(), log)
+	}
+	if err != nil {
+		return fmt.Sprintf("the workload program printed stack traces, which were not read: %v", err)
+	}
+
+	reporter.Close()
+	return tally.Checks().Doubt
 }
 
 type programProperty struct{ test Test }
@@ -68,7 +97,6 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 		v.Reason = "These assertions of the workload program never came true: " +
 			textfmt.JoinClauses(outcome.NeverHeld, neverHeldMax) + "."
 	}
-	v.Reason = strings.TrimSpace(v.Reason + " " + outcome.Warning)
 	return v
 }
 

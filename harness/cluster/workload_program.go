@@ -38,7 +38,8 @@ type ProgramChecks struct {
 	Failure *FailedCheck `json:"failure,omitempty"`
 	// Doubt says why a failure may have been missed.
 	Doubt string `json:"doubt,omitempty"`
-	// Warning describes the exceptions that the workload program printed, but handled.
+	// Warning is set only in stored runs, if the workload program printed stack traces that were not classified. Their
+	// check reads workload.log again.
 	Warning string `json:"warning,omitempty"`
 }
 

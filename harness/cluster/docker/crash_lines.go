@@ -49,7 +49,7 @@ func (l crashLines) restoreTo(w io.Writer, copyLog func(io.Writer) error) error 
 		return err
 	}
 
-	_, err := io.WriteString(w, "\nsenkei: Docker has dropped these earlier lines\n"+string(l.all))
+	_, err := io.WriteString(w, "\n"+nodelog.DroppedWords+" these earlier lines\n"+string(l.all))
 	return err
 }
 

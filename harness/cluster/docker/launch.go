@@ -207,12 +207,6 @@ func (c *Cluster) confine(
 	return nil
 }
 
-// logConfig selects a log driver from which a program's log can be read back. The daemon's default driver may not
-// support that.
-func logConfig() container.LogConfig {
-	return container.LogConfig{Type: "json-file", Config: map[string]string{"max-size": maxLogSize, "max-file": "2"}}
-}
-
 // makeDataWritable lets all users write to the container's data directory, because Senkei does not know which
 // user the image runs as.
 func (c *Cluster) makeDataWritable(ctx context.Context, container string) error {

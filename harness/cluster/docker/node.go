@@ -161,7 +161,8 @@ func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) error {
 
 	return saved.restoreTo(w, func(w io.Writer) (err error) {
 		for _, name := range p.containers() {
-			err = errors.Join(err, c.copyLog(ctx, name, "all", w))
+			copyAll := func(w io.Writer) error { return c.copyLog(ctx, name, "all", w) }
+			err = errors.Join(err, noteDroppedLines(w, wholeLogBytesMax, copyAll))
 		}
 		return err
 	})

@@ -38,9 +38,6 @@ const (
 	// stateTimeout limits the wait for a container to change state. statePollInterval is the polling interval.
 	stateTimeout      = 30 * time.Second
 	statePollInterval = 20 * time.Millisecond
-	// maxLogSize is the size at which Docker starts a new log file for a container. Docker keeps the previous
-	// file too, and deletes older ones.
-	maxLogSize = "128m"
 )
 
 // Suffixes of container names.

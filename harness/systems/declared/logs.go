@@ -46,16 +46,17 @@ func (d *Description) SetDefaultAssertionFile(path string) {
 }
 
 // LogChecks implements cluster.LogSource.
-func (s *System) LogChecks() cluster.LogChecks {
+func (s *System) LogChecks() cluster.LogChecks { return s.d.Logs.checks() }
+
+func (l Logs) checks() cluster.LogChecks {
 	expressions := func(patterns []Pattern) (all []string) {
 		for _, p := range patterns {
 			all = append(all, p.String())
 		}
 		return all
 	}
-	logs := s.d.Logs
 	return cluster.LogChecks{
-		Fail: expressions(logs.Fail), Allow: expressions(logs.Allow), Assertions: logs.Antithesis.text != "",
+		Fail: expressions(l.Fail), Allow: expressions(l.Allow), Assertions: l.Antithesis.text != "",
 	}
 }
 

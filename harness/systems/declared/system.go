@@ -79,7 +79,7 @@ func New(d *Description, o Options) cluster.System {
 		values:    newValueMasker(d.secrets.values),
 		registers: newRegisterTracker(d),
 		stderr:    stderrLog{path: o.Said, remaining: maxStderrBytes},
-		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact},
+		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact, Logs: d.Logs.checks()},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,

@@ -39,13 +39,6 @@ var (
 	complaint = regexp.MustCompile(`(?i)\b(cannot|can't|could not|unable|failed|corrupt\w*|invalid|bad|missing|due to|because)\b`)
 )
 
-// exceptionStart matches the first line of an uncaught exception or a panic of Go, Python, Java or Rust.
-var exceptionStart = regexp.MustCompile(`^(panic: |fatal error: |Traceback \(|Exception in thread |thread '.* panicked )`)
-
-// BeginsException reports whether a line begins the report of an uncaught exception or a panic. The process may go on
-// without the thread or task that had it.
-func BeginsException(line string) bool { return exceptionStart.MatchString(line) }
-
 // IsStack reports whether a line belongs to a stack trace.
 func IsStack(line string) bool { return stackLine.MatchString(line) }
 

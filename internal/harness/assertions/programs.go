@@ -17,15 +17,15 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/stacktrace"
 )
 
 // This file reads the checks of the user's programs on the clients' side. They report in the same two ways as nodes, by
 // assertions and by forbidden lines. A program without the SDK may also print its assertions.
 
 const (
-	// lineBytesMax bounds a line. A longer one is read in pieces, so an assertion in it is unreadable.
+	// lineBytesMax bounds a line. A longer one is read in pieces, which leaves a doubt.
 	lineBytesMax = 16 << 20
 	detailsRunes = 600
 	// messagesMax bounds the distinct assertions that are listed, in case a program puts values into its messages.
@@ -37,6 +37,7 @@ type Tally struct {
 	FailPattern func(line string) string // returns the pattern that forbids a line, or ""
 	IsAllowed   func(line string) bool   // reports whether logs.allow lists a line
 	Mask        func(text string) string // hides secrets
+	Logs        cluster.LogChecks        // the patterns of the first two, as the description has them
 
 	mu      sync.Mutex
 	open    []*Reporter     // those with a file
@@ -44,8 +45,8 @@ type Tally struct {
 	failure *cluster.FailedCheck
 	doubt   string
 
-	handled        int    // how many stack traces the workload program printed for exceptions that it handled
-	firstException string // of those
+	errors     stacktrace.Doubts // the workload program's programming errors and deaths
+	firstError string            // describes the first of those
 }
 
 // Checks reads the programs' files, and returns all that has been reported so far.
@@ -57,9 +58,9 @@ func (t *Tally) Checks() cluster.ProgramChecks {
 	}
 
 	checks := cluster.ProgramChecks{Failure: t.failure, Doubt: t.doubt}
-	if t.handled > 0 {
-		checks.Warning = fmt.Sprintf("The workload program printed %s to workload.log, and went on. If that is harmless, "+
-			"add a regular expression for it to logs.allow. The first: %s.", textfmt.Count(t.handled, "stack trace"), t.firstException)
+	if t.errors.Count > 0 && t.doubt == "" {
+		checks.Doubt = fmt.Sprintf("the workload program %s, so some of its checks may have failed or not run. "+
+			"If that is harmless, put %s in the description", t.firstError, t.errors.Allow(t.Logs))
 	}
 
 	for _, message := range slices.Sorted(maps.Keys(t.held)) {
@@ -88,14 +89,14 @@ type Reporter struct {
 	log      io.Writer
 
 	streams    []*lineWriter
-	scanners   []*traceScanner // one for each stream
+	scanners   []*stacktrace.Scanner // one for each stream
 	file       lineWriter
 	path       string
 	offset     int64     // in the file, up to which it has been read
 	modified   time.Time // the file's time at the latest look
 	overwrites int
 
-	isCrashing bool // the process has begun to print a stack trace
+	isCrashing bool // the process has printed the death of one of its parts
 }
 
 // NewReporter returns the reporter for a process that is about to start. log receives the lines of the process's
@@ -111,7 +112,7 @@ func (r *Reporter) NewStream() io.Writer {
 	r.tally.mu.Lock()
 	defer r.tally.mu.Unlock()
 
-	scanner := &traceScanner{isAllowed: r.tally.IsAllowed, onDeath: r.noteDeath, onHandled: r.noteHandled}
+	scanner := stacktrace.NewScanner(r.takeError)
 	w := &lineWriter{take: func(line []byte) { r.takeOutput(line, scanner) }}
 	r.streams, r.scanners = append(r.streams, w), append(r.scanners, scanner)
 	return lockedWriter{&r.tally.mu, w}
@@ -137,7 +138,7 @@ func (r *Reporter) Close() {
 		w.flush()
 	}
 	for _, s := range r.scanners {
-		s.flush()
+		s.Flush()
 	}
 
 	_ = os.Remove(r.path) // most programs never create it
@@ -184,20 +185,20 @@ func (r *Reporter) copyNewBytes() error {
 	return err
 }
 
-// interpreterError matches an uncaught exception, as in "TypeError: x" or "x (TypeError)", and a shell's complaint.
-var interpreterError = regexp.MustCompile(`^[\w.]*(Error|Exception): |\([\w:]+Error\)$|^\S+: (line )?\d+: `)
+// shellComplaint matches the error message of a shell.
+var shellComplaint = regexp.MustCompile(`^\S+: (line )?\d+: `)
 
 // takeOutput takes in a line that the process has printed. scanner belongs to the line's stream.
-func (r *Reporter) takeOutput(line []byte, scanner *traceScanner) {
+func (r *Reporter) takeOutput(line []byte, scanner *stacktrace.Scanner) {
 	if r.takeAssertion(line) {
 		return
 	}
 	_, _ = r.log.Write(line) // a lost line must not fail the run
 
 	text := strings.TrimRight(string(line), "\r\n")
-	r.isCrashing = r.isCrashing || logline.BeginsException(text)
-	if !r.isClient {
-		scanner.scan(text)
+	isInTrace := scanner.Scan(text)
+	if len(line) > lineBytesMax && !r.tally.IsAllowed(text) {
+		r.noteDoubt(fmt.Sprintf("printed a line of more than %d MiB, which cannot be searched whole", lineBytesMax>>20))
 	}
 
 	pattern := r.tally.FailPattern(text)
@@ -207,7 +208,7 @@ func (r *Reporter) takeOutput(line []byte, scanner *traceScanner) {
 
 	// A pattern such as "panic" is meant for the nodes. The program's own crash says nothing about them.
 	text = textfmt.Truncate(r.tally.Mask(text), detailsRunes)
-	if r.isCrashing || interpreterError.MatchString(text) {
+	if r.isCrashing || isInTrace || shellComplaint.MatchString(text) {
 		r.noteDoubt(fmt.Sprintf("logged the forbidden line %s, which may be part of its own crash. It matches `%s` of "+
 			"logs.fail; if it is harmless, list it under logs.allow", textfmt.Quote(text), r.tally.Mask(pattern)))
 		return
@@ -283,22 +284,36 @@ func (r *Reporter) fail(check cluster.FailedCheck) {
 	r.tally.failure = cmp.Or(r.tally.failure, &check)
 }
 
-// noteDeath records that a part of the workload program has died, as the given line shows.
-func (r *Reporter) noteDeath(line string) {
-	r.noteDoubt(fmt.Sprintf("had a thread, task or child that crashed, so some of its checks may not have run; see %s "+
-		"in workload.log", r.tally.quote(line)))
-}
-
-func (r *Reporter) noteHandled(exception string) {
-	t := r.tally
-	t.handled++
-	if t.handled == 1 {
-		t.firstException = t.quote(exception)
+// takeError takes in an error that the process has printed.
+//
+// The exit status of a workload program does not show that one of its threads, tasks or children has died, but their
+// checks have not run. Neither has a check that a programming error has interrupted, even if the program caught that.
+func (r *Reporter) takeError(report stacktrace.Report) {
+	isProgrammingError := report.Cause == stacktrace.Bug || report.Cause == stacktrace.Assertion
+	if report.Scope == stacktrace.Handled && !isProgrammingError {
+		return
 	}
-}
+	r.isCrashing = r.isCrashing || report.Scope != stacktrace.Handled
 
-func (t *Tally) quote(line string) string {
-	return textfmt.Quote(textfmt.Truncate(t.Mask(line), messageRunes))
+	t := r.tally
+	if r.isClient || report.IsListed(t.IsAllowed) {
+		return
+	}
+	t.errors.Add(report.Pattern(t.Mask))
+	if t.errors.Count > 1 {
+		return
+	}
+
+	line := textfmt.Quote(textfmt.Truncate(t.Mask(strings.TrimSpace(report.Line)), messageRunes))
+	switch {
+	case report.Died():
+		t.firstError = "had a thread, task or child that crashed with " + line
+	case isProgrammingError:
+		t.firstError = "printed the error " + line
+	default:
+		t.firstError = "printed " + line + " as it would for a task or a child that died"
+	}
+	t.firstError += " (see workload.log)"
 }
 
 func (r *Reporter) noteDoubt(predicate string) {

@@ -32,7 +32,12 @@ func (l Logs) Deaths(ctx context.Context, exits map[history.NodeID]string, allow
 		}
 	}
 	for _, n := range l.Nodes {
-		search(n, false, func(line string) bool { return IsFatal(line) && !allowed.match(line) })
+		search(n, false, func(line string) bool { return IsFatal(line) && !allowed.Match(line) })
+		_ = EachError(l.Dir, n, allowed, func(e Error) { // an unreadable log is skipped
+			if e.IsCrash() {
+				search(n, false, func(line string) bool { return strings.Contains(line, logline.Start(e.Line)) })
+			}
+		})
 	}
 	for _, n := range l.Nodes {
 		// The same words may have been harmless earlier, so their last occurrence counts.

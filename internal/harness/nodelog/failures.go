@@ -14,20 +14,15 @@ import (
 // tracebackLinesMax is how far behind a panic its function is looked for.
 const tracebackLinesMax = 100
 
-// IsFatal reports whether a line is one with which a program aborts after a failed internal check.
-func IsFatal(line string) bool {
-	return fatalHints.In(line) && fatal.MatchString(line) && !Shortage.In(line)
-}
-
 // EachMatch calls do with each line that matches a pattern in wanted and none in allowed, until do returns false.
 func EachMatch(dir rundir.Dir, n history.NodeID, wanted, allowed Patterns, do func(line string) bool) {
-	_ = eachLine(dir, n, 0, func(line string) bool {
-		return !wanted.match(line) || allowed.match(line) || do(quote(dir, line))
+	_ = eachWholeLine(dir, n, func(line string) bool {
+		return !wanted.Match(line) || allowed.Match(line) || do(quote(dir, line))
 	})
 }
 
-// EachFatal calls do with each line that reports a crash, until do returns false. function is where a Go program
-// panicked, or "".
+// EachFatal calls do with each line that reports a crash, until do returns false. Aborts come before the failed assertions
+// of threads. function is where a Go program panicked, or "".
 func EachFatal(dir rundir.Dir, n history.NodeID, allowed Patterns, do func(line, function string) bool) {
 	var crash []string // the fatal line, and those after it
 	flush := func() bool {
@@ -36,7 +31,7 @@ func EachFatal(dir rundir.Dir, n history.NodeID, allowed Patterns, do func(line,
 		return len(lines) == 0 || do(quote(dir, lines[0]), panicFunction(strings.Join(lines, "\n")))
 	}
 	_ = eachLineAt(dir, n, 0, func(line string, _ int64) bool {
-		begins := IsFatal(line) && !allowed.match(line)
+		begins := IsFatal(line) && !allowed.Match(line)
 		if (begins || len(crash) == tracebackLinesMax) && !flush() {
 			return false
 		}
@@ -46,6 +41,13 @@ func EachFatal(dir rundir.Dir, n history.NodeID, allowed Patterns, do func(line,
 		return true
 	})
 	flush()
+
+	wantsMore := true
+	_ = EachError(dir, n, allowed, func(e Error) {
+		if wantsMore && e.IsCrash() && !e.IsAbort {
+			wantsMore = do(e.Line, "")
+		}
+	})
 }
 
 // panicFunction returns the innermost function of the program's own code in the first stack of a traceback, or "".

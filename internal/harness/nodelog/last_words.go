@@ -17,7 +17,7 @@ const lastWordsTime = time.Second
 // DiedOf reports whether a node exited of one of the given errors, and quotes it. The error must be in the exit's fatal
 // line, or end a line that was logged just before. An error that the node outlived does not count, nor does an allowed line.
 func (l Logs) DiedOf(errs Phrases, exit cluster.ExitError, allowed Patterns) (quote string, ok bool) {
-	if errs.In(exit.Text) && !allowed.match(exit.Line) {
+	if errs.In(exit.Text) && !allowed.Match(exit.Line) {
 		return exit.Text, true
 	}
 	if exit.Line == "" {
@@ -31,7 +31,7 @@ func (l Logs) DiedOf(errs Phrases, exit cluster.ExitError, allowed Patterns) (qu
 		}
 
 		isFatal := strings.Contains(line.raw, exit.Line)
-		if errs.In(line.raw) && (isFatal || errs.end(line.raw)) && !allowed.match(line.raw) {
+		if errs.In(line.raw) && (isFatal || errs.end(line.raw)) && !allowed.Match(line.raw) {
 			latest[line.Source] = line
 		}
 

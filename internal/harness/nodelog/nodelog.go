@@ -19,10 +19,11 @@ import (
 )
 
 const (
-	logBytesMax     = 256 << 20 // how much of each node's log is matched against regular expressions
-	logLineBytesMax = 1 << 20
-	quotedRunesMax  = 400
-	longRunesMax    = 1000 // in the timeline, and for the line that says why a node died
+	logBytesMax       = 256 << 20 // how much of each node's log is searched for excerpts
+	logLineBytesMax   = 1 << 20
+	wholeLineBytesMax = 16 << 20 // how much of a line is searched for a verdict
+	quotedRunesMax    = 400
+	longRunesMax      = 1000 // in the timeline, and for the line that says why a node died
 )
 
 // quote prepares a line of a log for a message.
@@ -48,6 +49,14 @@ func eachLineAt(dir rundir.Dir, n history.NodeID, from int64, do func(line strin
 	return eachLineOf(dir.NodeLog(n), from, do)
 }
 
+// eachWholeLine is like eachLine, for the searches on which a verdict rests. It reads the whole log, and cuts only the lines
+// that are longer than wholeLineBytesMax.
+func eachWholeLine(dir rundir.Dir, n history.NodeID, do func(line string) bool) error {
+	return eachSizedBlockOf(dir.NodeLog(n), 0, wholeLineBytesMax, func(block string, offset int64) bool {
+		return eachLineIn(block, offset, func(line string, _ int64) bool { return do(line) })
+	})
+}
+
 func eachLineOf(path string, from int64, do func(line string, offset int64) bool) error {
 	return eachBlockOf(path, from, func(block string, offset int64) bool { return eachLineIn(block, offset, do) })
 }
@@ -65,6 +74,10 @@ func eachLineIn(block string, offset int64, do func(line string, offset int64) b
 
 // eachBlockOf is [eachBlock] for the file at path, from an offset to its present end.
 func eachBlockOf(path string, from int64, do func(block string, offset int64) bool) error {
+	return eachSizedBlockOf(path, from, logLineBytesMax, do)
+}
+
+func eachSizedBlockOf(path string, from, blockBytes int64, do func(block string, offset int64) bool) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -75,7 +88,7 @@ func eachBlockOf(path string, from int64, do func(block string, offset int64) bo
 		return err
 	}
 	size := max(0, info.Size()-from) // the node may still be writing
-	return eachBlock(io.NewSectionReader(file, from, size), from, int(min(size+1, logLineBytesMax)), do)
+	return eachBlock(io.NewSectionReader(file, from, size), from, int(min(size+1, blockBytes)), do)
 }
 
 // eachBlock calls do with as many whole lines at a time as fit into blockBytes, until do returns false. Of a longer line, it

@@ -2,12 +2,12 @@ package nodelog
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
+	"path"
 	"regexp"
 	"slices"
 
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/rundir"
 )
@@ -28,38 +28,34 @@ func Compile(expressions []string) (Patterns, error) {
 	return all, nil
 }
 
-func (p Patterns) match(line string) bool {
-	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool { return r.MatchString(line) })
+// Match reports whether a pattern matches the line, with or without its colour codes.
+func (p Patterns) Match(line string) bool {
+	plain := logline.Plain(line)
+	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool {
+		return r.MatchString(line) || len(plain) < len(line) && r.MatchString(plain)
+	})
 }
 
-// Find describes the first line of a node's log that matches a pattern in wanted and none in allowed. It
-// returns "" if there is no such line, and an error if it could not search the whole log.
+// Find describes the first line of a node's log that matches a pattern in wanted and none in allowed. It returns "" if
+// there is no such line. [EachError] reports the parts of a log that cannot be searched.
 func Find(dir rundir.Dir, n history.NodeID, wanted, allowed Patterns) (description string, err error) {
 	number := 0
-	truncated := false
-	err = eachLine(dir, n, 0, func(text string) bool {
+	err = eachWholeLine(dir, n, func(text string) bool {
 		number++
-		truncated = truncated || len(text) >= logLineBytesMax
-		if wanted.match(text) && !allowed.match(text) {
+		if wanted.Match(text) && !allowed.Match(text) {
 			description = describeLine(dir, n, text, number)
 		}
 		return description == ""
 	})
-	if description != "" || err != nil {
-		return description, err
-	}
-	if truncated {
-		return "", fmt.Errorf("only the first %d MiB of a line are searched", logLineBytesMax>>20)
-	}
-	info, err := os.Stat(dir.NodeLog(n))
-	if err == nil && info.Size() > logBytesMax {
-		err = fmt.Errorf("only its first %d MiB are searched", logBytesMax>>20)
-	}
-	return "", err
+	return description, err
 }
 
 // describeLine quotes a line of a node's log, and says where the line is.
 func describeLine(dir rundir.Dir, n history.NodeID, text string, number int) string {
-	return fmt.Sprintf("%s in line %d of %s",
-		textfmt.Quote(quote(dir, text)), number, filepath.Base(dir.NodeLog(n)))
+	return placeLine(n, quote(dir, text), number)
+}
+
+// placeLine is like describeLine, for a text that has no secrets.
+func placeLine(n history.NodeID, text string, number int) string {
+	return fmt.Sprintf("%s in line %d of %s", textfmt.Quote(text), number, path.Base(relativePath(n)))
 }

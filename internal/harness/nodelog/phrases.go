@@ -39,7 +39,7 @@ func (p Phrases) In(log string) bool {
 // n2.log`, or "". It skips the lines that match a pattern in allowed, and the logs that it cannot read.
 func (p Phrases) Find(dir rundir.Dir, nodes []history.NodeID, allowed Patterns) string {
 	for _, n := range nodes {
-		found, _, _ := findLine(dir, n, 0, p, func(line string) bool { return p.In(line) && !allowed.match(line) })
+		found, _, _ := findLine(dir, n, 0, p.In, func(line string) bool { return p.In(line) && !allowed.Match(line) })
 		if found != "" {
 			return string(n) + " logged " + found
 		}

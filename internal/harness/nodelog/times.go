@@ -215,7 +215,7 @@ func (c *lineClock) advance(line string, offset int64) bool {
 // FirstMatch returns the time of a node's first line that matches a pattern in wanted and none in allowed, or 0.
 func (l Logs) FirstMatch(ctx context.Context, n history.NodeID, wanted, allowed Patterns) (at time.Duration) {
 	l.Each(ctx, func(line Line) {
-		if at == 0 && line.isMeasured && l.nodeOf(line.Source) == n && wanted.match(line.raw) && !allowed.match(line.raw) {
+		if at == 0 && line.isMeasured && l.nodeOf(line.Source) == n && wanted.Match(line.raw) && !allowed.Match(line.raw) {
 			at = line.At
 		}
 	})

@@ -7,16 +7,17 @@ import (
 	"io"
 	"os"
 	"strings"
+
+	"senkei/internal/harness/stacktrace"
 )
 
 // This file bounds a log to which a node appends by itself, so that a flood fills neither the disk nor the checks' time.
 
-// TrimmedFrom is the offset from which a [Trimmer] changes a log. [Find] searches only what lies before it, and so never
-// takes a trimmed log for a whole one.
+// TrimmedFrom is the offset from which a [Trimmer] changes a log.
 const TrimmedFrom = logBytesMax
 
-// trimNotice stands in a log for the lines that were removed.
-const trimNotice = "\nsenkei: the log is too long, so lines are left out here\n"
+// trimNotice stands in a log for the lines that were removed. [EachError] reports it as a gap.
+const trimNotice = "\n" + trimmedWords + ", so lines are left out here\n"
 
 // trimLimits holds the sizes by which a log is trimmed, in bytes.
 type trimLimits struct {
@@ -107,7 +108,7 @@ func (t *Trimmer) findEvidence(ctx context.Context, middle io.Reader) (evidence 
 }
 
 func hasFatalLine(block string) bool {
-	if !fatalHints.In(block) {
+	if !stacktrace.MayHaveAbort(block) {
 		return false
 	}
 	for line := range strings.Lines(block) {
