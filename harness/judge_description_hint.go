@@ -8,6 +8,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/exchange"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/violation"
 )
@@ -50,14 +51,18 @@ func (t Test) ruleHint(v checker.Verdict) []string {
 			continue
 		}
 
-		rule := "fail"
+		class := "fail"
 		if op.EndedWith(history.NotLeader) {
-			rule = "not-leader"
+			class = "not-leader"
 		} else if op.EndedWith(history.DataGone) {
-			rule = "gone"
+			class = "gone"
 		}
-		return []string{fmt.Sprintf("The %s counts as failed because its answer is classed `is: %s`. "+
-			"If the store may still apply a request after that answer, class it `is: info`.", op.In.F.Noun(), rule)}
+		cause := fmt.Sprintf("its answer is classed `is: %s`", class)
+		if classed, ok := exchange.ParseClassed(op.Err); ok {
+			cause += " in " + classed.Rule
+		}
+		return []string{fmt.Sprintf("The %s counts as failed because %s. "+
+			"If the store may still apply a request after that answer, class it `is: info`.", op.In.F.Noun(), cause)}
 	}
 	return nil
 }

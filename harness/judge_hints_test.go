@@ -66,6 +66,17 @@ func TestAFailedWriteThatTookEffectNamesItsRule(t *testing.T) {
 	require.NotContains(t, strings.Join(r.Warnings(), "\n"), "`is: ")
 }
 
+func TestAnUnreadableAnswerToTheProbeIsNoPass(t *testing.T) {
+	const unreadable = `{"process":1,"type":"invoke","f":"read","key":"k1"}
+{"process":1,"type":"info","f":"read","key":"k1","error":"200 torn","error_kind":"unreadable"}
+`
+	dir := describedRun(t, Test{}, writeOfOne+readEvents("k1", "1"), unreadable)
+	r, err := JudgeWith(t.Context(), dir, workloads.Register(), JudgeOptions{})
+	require.NoError(t, err)
+	require.Equal(t, checker.NotUnderstood, r.Checks.Kind, r.Reason)
+	require.Contains(t, r.Reason, "200 torn")
+}
+
 func TestAnUnconfirmedFaultIsNotDenied(t *testing.T) {
 	test := Test{Deviations: []nemesis.Deviation{{Cause: nemesis.FaultUnconfirmed, Kind: "pause", To: time.Second}}}
 	lostWrite := writeOfOne + readEvents("k1", "null")

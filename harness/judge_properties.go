@@ -114,6 +114,9 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		{generalCheck, repliesParsed},
 
+		// Unknown if a node never served, although another that does not lead did.
+		{watchCheck, withClients(noIdleNode)},
+
 		// Unknown if a value crossed a partition.
 		{quorumCheck, withoutWatches(partitionsHeld(kinds))},
 

@@ -34,6 +34,10 @@ import (
 //  6. The history could hardly have shown a violation: no operation or no read succeeded, nobody read a set after an
 //     add, no poll of a log returned an entry, many answers were not understood, or the store hardly served.
 //     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
+//  7. An answer that counts as a result had no readable value (addAnswerCheck).
+//
+// One history that is not linearizable leaves the run unknown too: that of a store which quotes each value
+// (excuseQuotedValues).
 
 // verdicts holds the verdicts of a run's checks.
 type verdicts struct {
@@ -78,10 +82,16 @@ func (j *runJudge) check(
 	store := t.promiseChecker(h, j.workload.Property)
 	store.Later = j.probeLookup()
 	store.RefusesUpdates = t.Recovery.Writes != nil && !t.Recovery.Writes.Succeeded
+	checkPromise := j.checkLinearizable
 	if mayLag := store.Lag != 0; mayLag {
-		return j.checkWeak(ctx, r, store, lim)
+		checkPromise = j.checkWeak
 	}
-	return j.checkLinearizable(ctx, r, store, lim)
+	run, strict, err = checkPromise(ctx, r, store, lim)
+
+	if excused, isExcused := j.excuseQuotedValues(run, h); isExcused {
+		run, j.result.BrokenKeys, j.result.Porcupine, r.Consistency = excused, nil, nil, nil
+	}
+	return run, strict, err
 }
 
 // surgeSpans returns the times in which the requests of Senkei's own bursts ended. A burst sends hundreds of them into
@@ -246,12 +256,7 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 		j.result.Expectations = slices.DeleteFunc(j.result.Expectations, isUndecided)
 	}
 
-	if reason, remedy := h.Evidence.Missing(""); remedy == checker.MoreRules {
-		all = append(all, checker.Verdict{
-			Property: "rules for answers", Kind: checker.NotUnderstood, Summary: checker.NothingProved,
-			Reason: reason, Remedy: remedy,
-		})
-	}
+	all = j.addAnswerCheck(all, h)
 
 	if j.Checks == nil {
 		return all

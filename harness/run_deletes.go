@@ -13,109 +13,205 @@ import (
 	"senkei/harness/loop"
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/internal/harness/traits"
 	"senkei/workloads"
 )
 
 // This file looks after the deletes that the default workload adds. The user did not ask for them, so the credentials may not
 // allow them, and the description may not know the answer for a deleted key. Neither counts against the store: the deletes
 // stop, and are listed as not tested. A delete that is acknowledged and does nothing is still a violation.
+//
+// An answer counts as a tombstone only on a key that a delete may have removed. A store may purge a tombstone, but a key
+// that has read as empty cannot get it back. So if the nodes differ at the end, they are read once more: after a purge they
+// agree, and otherwise a tombstone now follows an empty read, whichever came first before.
 
-// unclearDeletesMax is the number of unclear answers after which no further delete is sent. The first may be an accident.
-const unclearDeletesMax = 3
+const (
+	// unclearDeletesMax is the number of unclear answers after which no further delete is sent. The first may be an accident.
+	unclearDeletesMax = 3
+	// tombstonesMax is the same for tombstones. The second confirms the first, which may be a corrupt value.
+	tombstonesMax = 2
+)
 
-// workloadValue matches the values that the workload writes: a positive number, also as a padded string.
-var workloadValue = regexp.MustCompile(`^"? ?[1-9]\d*\.*"?$`)
+// workloadValue matches the values that the workload writes: a positive number, also as a padded string, and also quoted.
+var workloadValue = regexp.MustCompile(`^["\\]* ?[1-9]\d*\.*["\\]*$`)
 
 // deleteTrial finds out whether the store's deletes can be tested.
 type deleteTrial struct {
-	// isProven is set once a key that had a value has been deleted, and then read as empty. From then on, every answer for a
-	// deleted key is taken as it is.
-	isProven         bool
-	written, deleted map[string]bool // the keys with an acknowledged write, and those that were sent a delete
+	mayGoBack bool                // the store's promise lets a key show an earlier state again
+	proposer  traits.RuleProposer // may be nil
 
-	// declined holds the deleted keys whose latest read the store declined, each with that answer. It may be a tombstone, but
-	// during the faults it is as often a node that cannot serve.
-	declined map[string]string
+	keys      map[string]*deletedKey  // those that were sent a delete
+	isServing map[history.NodeID]bool // the node served its latest read of any other key
 
-	tombstones     map[string]bool // the deleted keys that did not read as empty
-	unclearDeletes int
-	obstacle       string // quotes the first answer that kept a delete from being tested
+	hasAcknowledged bool // a delete has succeeded
+	hasEmptied      bool // a deleted key has read as empty, without a tombstone before
+	tombstones      int
+	sightings       map[string][]keyAnswer // by text, the tombstones that could also be corrupt values
+	unclearDeletes  int
+	obstacle        string // quotes the first answer that kept a delete from being tested
 }
 
-// newDeleteTrial returns nil unless a run of w sends deletes that its user did not ask for to a described store.
-func (t Test) newDeleteTrial(w workloads.Workload) *deleteTrial {
-	addsDeletes := w.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
+// deletedKey is what the clients know of a key that was sent a delete.
+type deletedKey struct {
+	openDeletes  int  // those that are under way, or have an unknown outcome
+	isDeleted    bool // a delete was acknowledged, and no write since
+	wasEmpty     bool // it has read as empty since its latest delete
+	hasTombstone bool
+
+	// latest holds each node's answer to its latest read, if that may stand for a deleted key.
+	latest map[history.NodeID]keyAnswer
+	// declined is the latest read, if the store declined it. The answer may be a tombstone, but during the faults it is as
+	// often a node that cannot serve.
+	declined string
+}
+
+// keyAnswer is a node's answer to a read of a deleted key. The zero value says that the key is empty.
+type keyAnswer struct {
+	value history.Value
+	err   string
+}
+
+func (a keyAnswer) String() string { return cmp.Or(a.err, string(a.value), "nothing") }
+
+func (k *deletedKey) mayBeDeleted() bool { return k != nil && (k.isDeleted || k.openDeletes > 0) }
+
+// newDeleteTrial returns nil unless the run sends deletes that its user did not ask for to a described store.
+func (t Test) newDeleteTrial(p Parts) *deleteTrial {
+	addsDeletes := p.Workload.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
 	if !addsDeletes || !t.isDescribed() || t.loopVersion() == 0 {
 		return nil
 	}
+
+	proposer, _ := cluster.SystemAs[traits.RuleProposer](p.System)
 	return &deleteTrial{
-		written: map[string]bool{}, deleted: map[string]bool{}, declined: map[string]string{}, tombstones: map[string]bool{},
+		mayGoBack: t.guarantees().MayLag() || t.Crash == KeepsNothing, proposer: proposer,
+		keys: map[string]*deletedKey{}, isServing: map[history.NodeID]bool{}, sightings: map[string][]keyAnswer{},
 	}
 }
 
 // hasGivenUp reports whether no further delete may be sent.
 func (d *deleteTrial) hasGivenUp() bool {
-	return len(d.tombstones) > 0 || d.unclearDeletes >= unclearDeletesMax
+	return d.tombstones >= tombstonesMax && d.hasAcknowledged || d.unclearDeletes >= unclearDeletesMax
+}
+
+// hasTombstone reports whether the store has given an answer of its own for the key.
+func (d *deleteTrial) hasTombstone(key string) bool {
+	return d.keys[key] != nil && d.keys[key].hasTombstone
+}
+
+// begin takes in an operation that is about to be sent. It reports whether the answer may be a tombstone.
+func (d *deleteTrial) begin(in history.Input) (mayFindTombstone bool) {
+	k := d.keys[in.Key]
+	if in.F == history.Delete {
+		if k == nil {
+			k = &deletedKey{}
+			d.keys[in.Key] = k
+		}
+		k.openDeletes++
+		k.wasEmpty, k.latest = false, map[history.NodeID]keyAnswer{}
+	}
+	return (in.F == history.Read || in.F == history.CAS) && (k == nil || !k.wasEmpty || d.mayGoBack)
 }
 
 // isTombstone reports whether an operation that is about to be recorded got the store's own answer for a deleted key: one
 // that was not understood, says that the data is gone, or has a value that the workload would never write.
 func (d *deleteTrial) isTombstone(op history.Op) bool {
-	if d.isProven || !d.deleted[op.In.Key] || op.In.F != history.Read && op.In.F != history.CAS {
+	switch {
+	case !d.keys[op.In.Key].mayBeDeleted():
 		return false
-	}
-	if op.Outcome == history.OK {
+	case op.Outcome == history.OK:
 		return op.Out.Value != history.Absent && !workloadValue.MatchString(string(op.Out.Value))
+	case op.ErrKind == history.ReplyUnclear:
+		// An unclear compare-and-set says little, because its description may lack the rule for any empty key. And if the
+		// store has shown that it empties deleted keys, an unclear read is an accident.
+		return op.In.F == history.Read && !d.hasEmptied
+	default:
+		return op.ErrKind == history.DataGone || op.ErrKind.IsUnreadable()
 	}
-
-	// An unclear compare-and-set says little, because its description may lack the rule for any empty key.
-	isUnclearRead := op.In.F == history.Read && op.ErrKind == history.ReplyUnclear
-	return isUnclearRead || op.ErrKind == history.DataGone
 }
 
-// add takes in an operation that has been recorded, with its error.
-func (d *deleteTrial) add(op history.Op, err error) {
-	key := op.In.Key
-	if op.In.F == history.Read {
-		delete(d.declined, key)
+// add takes in an operation as the store answered it, with its error.
+func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
+	k := d.keys[op.In.Key]
+	if k == nil {
+		if op.In.F == history.Read {
+			d.isServing[op.Node] = op.Outcome == history.OK
+		}
+		return
+	}
+
+	answer := keyAnswer{op.Out.Value, op.Err}
+	if isTombstone && (op.Outcome == history.OK || op.ErrKind == history.ValueUnreadable) {
+		d.sightings[answer.String()] = append(d.sightings[answer.String()], answer)
 	}
 
 	switch {
-	case op.In.F == history.Delete && op.Outcome != history.OK:
-		d.obstacle = cmp.Or(d.obstacle, checker.Cause(op))
-		if isUnclear(err) {
-			d.unclearDeletes++
-		}
-	case d.isProven:
-	case errors.Is(err, exchange.ErrDeclined) && d.deleted[key]:
-		d.declined[key] = checker.Cause(op)
-	case op.Outcome != history.OK:
-	case op.In.F == history.Write:
-		d.written[key] = true
-	case op.In.F == history.Read && op.Out.Value == history.Absent:
-		d.isProven = d.written[key] && d.deleted[key] && len(d.tombstones) == 0
+	case op.In.F == history.Delete:
+		d.addDelete(k, op)
+	case op.In.F == history.Read && k.mayBeDeleted():
+		d.addRead(k, op, err, isTombstone)
+	case op.Outcome == history.OK && (op.In.F == history.Write || op.Out.Swapped):
+		k.isDeleted = k.isDeleted && d.mayGoBack
+		k.declined = ""
+		clear(k.latest)
 	}
 }
 
-func isUnclear(err error) bool { return cluster.ErrorKindOf(err) == history.ReplyUnclear }
+func (d *deleteTrial) addDelete(k *deletedKey, op history.Op) {
+	if op.Outcome != history.Unknown {
+		k.openDeletes--
+	}
+	if op.Outcome == history.OK {
+		k.isDeleted, d.hasAcknowledged = true, true
+		return
+	}
+
+	d.obstacle = cmp.Or(d.obstacle, checker.Cause(op))
+	if op.ErrKind == history.ReplyUnclear {
+		d.unclearDeletes++
+	}
+}
+
+func (d *deleteTrial) addRead(k *deletedKey, op history.Op, err error, isTombstone bool) {
+	isEmpty := op.Outcome == history.OK && op.Out.Value == history.Absent
+	isDeclined := errors.Is(err, exchange.ErrDeclined)
+
+	k.declined = ""
+	if isDeclined {
+		k.declined = checker.Cause(op)
+	}
+
+	delete(k.latest, op.Node)
+	if isEmpty || isTombstone || isDeclined {
+		k.latest[op.Node] = keyAnswer{op.Out.Value, op.Err}
+	}
+
+	if isEmpty && k.isDeleted {
+		k.wasEmpty = k.openDeletes == 0 // or a late delete may leave a new tombstone
+		d.hasEmptied = d.hasEmptied || !k.hasTombstone
+	}
+}
 
 // addTombstone records that the store has an answer of its own for a deleted key.
 func (d *deleteTrial) addTombstone(key, answer string) {
-	if len(d.tombstones) == 0 { // it says more than a delete that failed under a fault
+	if d.tombstones == 0 { // it says more than a delete that failed under a fault
 		d.obstacle = answer
 	}
-	d.tombstones[key] = true
+	d.tombstones++
+	d.keys[key].hasTombstone = true
 }
 
 // excuseDeclinedKeys takes the deleted keys whose final reads were declined for tombstones, unless one has read as empty.
 func (r *run) excuseDeclinedKeys() {
-	if r.deletes == nil || r.deletes.isProven {
+	if r.deletes == nil || r.deletes.hasEmptied {
 		return
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(r.deletes.declined)) {
-		r.deletes.addTombstone(key, r.deletes.declined[key])
-		r.baseline.AddTombstone(key)
+	for _, key := range slices.Sorted(maps.Keys(r.deletes.keys)) {
+		if k := r.deletes.keys[key]; k.declined != "" && !k.wasEmpty {
+			r.deletes.addTombstone(key, k.declined)
+			r.baseline.AddTombstone(key)
+		}
 	}
 }
 
@@ -138,17 +234,13 @@ type deleteRecorder struct {
 }
 
 type openRequest struct {
-	in  history.Input
-	err error // set just before its completion
+	in               history.Input
+	mayFindTombstone bool
+	err              error // set just before its completion
 }
 
 func (r deleteRecorder) Invoke(p history.Process, n history.NodeID, in history.Input, now time.Duration) error {
-	r.open[p] = &openRequest{in: in}
-
-	// A read may overlap the delete, and see its effect before it is acknowledged.
-	if in.F == history.Delete {
-		r.trial.deleted[in.Key] = true
-	}
+	r.open[p] = &openRequest{in: in, mayFindTombstone: r.trial.begin(in)}
 	return r.detailRecorder.Invoke(p, n, in, now)
 }
 
@@ -160,14 +252,14 @@ func (r deleteRecorder) Complete(
 	request := r.open[p]
 	delete(r.open, p)
 
-	answered := history.Op{In: request.in, Out: out, Outcome: outcome, ErrKind: cluster.ErrorKindOf(request.err)}
-	isTombstone := r.trial.isTombstone(answered)
+	answered := history.Op{In: request.in, Out: out, Outcome: outcome, Err: errText, ErrKind: cluster.ErrorKindOf(request.err)}
+	isTombstone := request.mayFindTombstone && r.trial.isTombstone(answered)
 	if isTombstone && outcome == history.OK { // a read or a refusal, which had no effect
 		out, outcome, errText = history.Output{}, history.Failed, "the deleted key holds "+string(out.Value)
 	}
 
 	// An unclear answer would weaken the run's evidence, and excuse the store for an outage.
-	if isTombstone || request.in.F == history.Delete && isUnclear(request.err) {
+	if isTombstone || request.in.F == history.Delete && answered.ErrKind == history.ReplyUnclear {
 		r.Classify(p, history.OtherError)
 	}
 
@@ -175,7 +267,8 @@ func (r deleteRecorder) Complete(
 	if isTombstone {
 		r.trial.addTombstone(op.In.Key, checker.Cause(op))
 	}
-	r.trial.add(op, request.err)
+	answered.Process, answered.Node = op.Process, op.Node
+	r.trial.add(answered, request.err, isTombstone)
 	return op, err
 }
 

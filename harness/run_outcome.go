@@ -54,6 +54,7 @@ type outcome struct {
 	DiskCalls               []cluster.DiskCallCount
 	Kept                    map[history.NodeID]string
 	Observed                Observed
+	IdleRemedies            map[history.NodeID]string
 	Repeated                []time.Duration
 	ProgramOutcome          ProgramOutcome
 

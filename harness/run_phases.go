@@ -288,6 +288,9 @@ func (r *run) readAndProbe(ctx context.Context, healed, deadline time.Duration) 
 		if err := r.readReplicas(ctx, healed+r.test.withOutcome(r.outcome).settleTime()); err != nil {
 			return false, err
 		}
+		if err := r.checkTombstones(ctx); err != nil {
+			return false, err
+		}
 	}
 	if err := r.compareReplicas(ctx); err != nil {
 		return false, err

@@ -14,6 +14,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
@@ -250,7 +251,11 @@ func TestTheProbeDemandsNothingThatNeverWorked(t *testing.T) {
 			s := &restrictedStore{refuses: refuses}
 			s.fake = newFake()
 			_, r := runWithAKill(t, s, s.Nodes(), Virtual, 6)
-			require.Equal(t, "valid", r.Verdict, r.Reason)
+			for _, v := range r.Checks.Parts {
+				// While the old leader passes requests on, n3 is the only follower that does not serve.
+				isIdle := v.Property == expect.NoIdleNode{}.Name() && name == "an old leader passes requests on"
+				require.Equal(t, !isIdle, v.Status == checker.Valid, v.Reason)
+			}
 		})
 	}
 }

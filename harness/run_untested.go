@@ -21,6 +21,15 @@ func (r *run) recordTested(p Parts) {
 		o.Situations = r.situations.Situations()
 	}
 
+	if proposer, err := cluster.SystemAs[traits.RuleProposer](p.System); err == nil && !t.HasOnlyProgram() {
+		o.IdleRemedies = map[history.NodeID]string{}
+		for _, n := range t.clientNodes() {
+			if _, hasServed := r.successes.byNode[n]; !hasServed {
+				o.IdleRemedies[n] = proposer.ProposeNotLeader(n)
+			}
+		}
+	}
+
 	// The remedies suit neither a replay nor Maelstrom's programs, which have other flags and no description.
 	if !t.Verbatim && (t.mustRecover() || t.traits().InProcess) {
 		o.NotTested = r.listOmissions(p)
@@ -58,7 +67,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 	if r.successes.mayHaveTaken {
 		ended.Undelivered = r.successes.undelivered()
 	}
-	if r.deletes != nil && (len(r.deletes.tombstones) > 0 || !r.succeeded[history.Delete]) {
+	if r.deletes != nil && (r.deletes.tombstones > 0 || !r.succeeded[history.Delete]) {
 		ended.DeleteObstacle = r.deletes.obstacle
 	}
 

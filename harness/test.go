@@ -242,6 +242,8 @@ type Test struct {
 	// Repeated holds the start times, in nanoseconds, of the operations that a client repeated at a second node. The
 	// history names that node.
 	Repeated []time.Duration `json:"repeated,omitempty" part:"outcome"`
+	// IdleRemedies holds, for each node that never served, the change to the description which says that this is by design.
+	IdleRemedies map[history.NodeID]string `json:"idle_remedies,omitempty" part:"outcome"`
 	// Unanswered lists the kinds of maintenance request that the store got, but never answered. They do not count as tested.
 	Unanswered []string `json:"unanswered,omitempty" part:"outcome"`
 	// Compactions holds the time of each request "compact", also if it failed. It is set only with CompactsOnRequest.

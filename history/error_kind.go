@@ -29,16 +29,29 @@ const (
 	ClientSilent
 	// Compacted means that a node has discarded the changes that a watch asked for, and did not say which are left.
 	Compacted
+	// ValueUnreadable means that a reply counts as a result, but that no value could be read from it. The value may be
+	// corrupt. It is a special case of ReplyUnclear.
+	ValueUnreadable
+	// ValueIncomplete is like ValueUnreadable, but the reply ended with its connection, in the middle of a value. A fault
+	// may have cut it off.
+	ValueIncomplete
 )
 
 // errorKindNames holds the values of the field "error_kind". They are stored, and must not change.
 var errorKindNames = []string{
 	OtherError: "other", DataGone: "gone", ReplyUnclear: "unclear", NotAsked: "not-asked", ErrorUnlisted: "unlisted",
 	NotLeader: "not-leader", ClientFailed: "client-failed", ClientSilent: "client-silent", Compacted: "compacted",
+	ValueUnreadable: "unreadable", ValueIncomplete: "incomplete",
 }
 
 // String returns the kind's name in a history file, such as "gone", or "" for the zero value.
 func (k ErrorKind) String() string { return errorKindNames[k] }
+
+// isUnclearReply reports whether k is a special case of ReplyUnclear.
+func (k ErrorKind) isUnclearReply() bool { return k == ClientFailed || k.IsUnreadable() }
+
+// IsUnreadable reports whether k is ValueUnreadable or ValueIncomplete.
+func (k ErrorKind) IsUnreadable() bool { return k == ValueUnreadable || k == ValueIncomplete }
 
 // errorKindOf is the inverse of [ErrorKind.String]. It returns 0 for any other name.
 func errorKindOf(name string) ErrorKind { return ErrorKind(max(0, slices.Index(errorKindNames, name))) }
@@ -50,7 +63,7 @@ func (o Op) EndedWith(kind ErrorKind) bool {
 	case o.Outcome == OK:
 		return false
 	case o.ErrKind != 0:
-		return o.ErrKind == kind || o.ErrKind == ClientFailed && kind == ReplyUnclear
+		return o.ErrKind == kind || kind == ReplyUnclear && o.ErrKind.isUnclearReply()
 	case kind > NotAsked: // no text marks the later kinds
 		return false
 	case kind == OtherError:

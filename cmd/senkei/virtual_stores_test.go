@@ -69,6 +69,12 @@ func TestAFailureWithLongValuesCounts(t *testing.T) {
 	}
 }
 
+func TestALongValueThatComesBackUnreadableIsNoPass(t *testing.T) {
+	out := newSimulator(t).run(2, append(longSeed, "--set=defect=tear-long")...)
+	require.Contains(t, out, "no readable value")
+	require.NotContains(t, out, longValuesLeftOut)
+}
+
 func TestTheProbeOfLongValuesKillsNoNodeUnasked(t *testing.T) {
 	s := newSimulator(t)
 	s.run(0, append(longSeed, "--set=defect=forget-long", "--skip=kill,terminate,power")...)

@@ -242,6 +242,11 @@ type kindedError interface {
 
 // ErrorKindOf returns the kind that the history records for an error of Client.Invoke.
 func ErrorKindOf(err error) history.ErrorKind {
+	kind := history.OtherError
+	if kinded, ok := errors.AsType[kindedError](err); ok {
+		kind = kinded.ErrorKind()
+	}
+
 	switch {
 	case errors.Is(err, ErrNotAsked):
 		return history.NotAsked
@@ -253,13 +258,11 @@ func ErrorKindOf(err error) history.ErrorKind {
 		return history.Compacted
 	case errors.Is(err, ErrClientFailed):
 		return history.ClientFailed
-	case errors.Is(err, ErrMayServe):
+	case errors.Is(err, ErrMayServe) && !kind.IsUnreadable():
 		return history.ReplyUnclear
+	default:
+		return kind
 	}
-	if kinded, ok := errors.AsType[kindedError](err); ok {
-		return kinded.ErrorKind()
-	}
-	return history.OtherError
 }
 
 // Marked reports whether a recorded operation ended with the given sentinel error, such as ErrMayServe. For a

@@ -16,7 +16,8 @@ import (
 // file. It also warns of the replies that a client program lost by crashing or hanging.
 //
 // The verdict is always Valid. An unparsed reply is not a violation: it merely leaves the operation's outcome
-// unknown. If there are many, the general rule for evidence makes the run's verdict Unknown.
+// unknown. If there are many, the general rule for evidence makes the run's verdict Unknown. That rule also reports
+// each unreadable value, so those are left out here.
 type Understood struct{}
 
 func (Understood) Name() string { return "understood answers" }
@@ -32,7 +33,8 @@ func (u Understood) Scan(keys iter.Seq2[string, []history.Op], faults []history.
 			if ops[i].EndedWith(history.ErrorUnlisted) {
 				unlisted++
 			}
-			if !cluster.Marked(ops[i], cluster.ErrMayServe) || cluster.Marked(ops[i], cluster.ErrClientFailed) {
+			isReportedElsewhere := ops[i].ErrKind == history.ValueUnreadable || ops[i].EndedWith(history.ClientFailed)
+			if !cluster.Marked(ops[i], cluster.ErrMayServe) || isReportedElsewhere {
 				continue
 			}
 			count++

@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/exchange"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/check/changes"
 )
 
@@ -58,6 +60,7 @@ type client struct {
 
 	handles map[string]map[string]string // of the locks that it holds, by key
 	watch   *watchConn                   // replaces conns during a follow operation
+	latest  acceptedAnswer               // the last answer with a value, in the operation that is under way
 }
 
 // Invoke performs an operation by sending its requests in order.
@@ -72,6 +75,7 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 	c.session.advance()
 	handle, hasHandle := c.handles[in.Key]
 	out, err := c.invoke(ctx, in.F, func(at cluster.Node) (out history.Output, err error) {
+		c.latest = acceptedAnswer{}
 		switch {
 		case isStepwiseTxn:
 			out, err = c.runTxn(ctx, at, object, in)
@@ -82,7 +86,7 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		}
 
 		if err == nil {
-			out.Value, err = normalizeResult(c.object, in, out.Value)
+			out.Value, err = c.latest.normalize(c.object, in, out.Value)
 		}
 		if hasHandle && errors.Is(err, cluster.ErrNotLeader) { // the next node needs it for the same release
 			c.handles[in.Key] = handle
@@ -101,6 +105,18 @@ func (c *client) templateData(at cluster.Node, in history.Input) asking {
 	a := c.s.templateData(at, in)
 	a.session = &c.session
 	return a
+}
+
+// normalize is [normalizeResult] for a value that was found in m.
+func (m acceptedAnswer) normalize(o history.Object, in history.Input, found history.Value) (history.Value, error) {
+	value, err := normalizeResult(o, in, found)
+	if err == nil || !m.rule.expectsValue() {
+		return value, err
+	}
+	if _, acceptsAny := m.rule.encoding(); acceptsAny && in.F != history.Txn {
+		return normalizeResult(o, in, corruptValue(rawText(found)))
+	}
+	return value, m.markUnreadable(err)
 }
 
 // normalizeResult converts the value that an operation returned to the form that a history records. Only
@@ -238,6 +254,12 @@ func (c *client) runSteps(
 			finished = true
 		}
 		out, err := rule.output(a, in)
+		if rule.expectsValue() {
+			c.latest = acceptedAnswer{rule, a}
+		}
+		if err != nil {
+			c.s.refusals.Store(at.ID, a)
+		}
 		if err == nil && in.F == history.Acquire {
 			err = c.keepHandle(q, rule, a, scope)
 		}
@@ -347,14 +369,16 @@ func (d *Description) rulesFor(q *Question) []*Rule {
 	return all
 }
 
-// matchingRule returns the first rule that matches the response. It returns nil if no rule matches, or if the response
-// is ambiguous JSON (see parseBody).
+// matchingRule returns the first rule that matches the response, or nil.
 func (d *Description) matchingRule(q *Question, a response, scope any) *Rule {
-	if a.ambiguity != nil {
-		return nil
-	}
 	for _, r := range d.rulesFor(q) {
-		if r.matches(a, scope) && !r.overlooksStatus(a) {
+		fits := r.matches(a, scope)
+		if a.ambiguity != nil {
+			// No path can be trusted in ambiguous JSON (see parseBody). A rule may leave the outcome open, or else the
+			// answer goes to the rule that would have taken a value from it.
+			fits = fits && r.Is.text == "info" || r.Is.text == "ok" && r.expectsValue() && r.Status.matchesResponse(a)
+		}
+		if fits && !r.overlooksStatus(a) {
 			return r
 		}
 	}
@@ -395,7 +419,7 @@ func (q *Question) captureDefaults() map[string]string {
 // output converts a response to the operation's result. r is the rule that matched the response. If no rule
 // matched, r is nil and the outcome is unknown.
 func (r *Rule) output(a response, in history.Input) (history.Output, error) {
-	if a.ambiguity != nil {
+	if r == nil && a.ambiguity != nil {
 		return history.Output{}, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
 	}
 	if r == nil {
@@ -403,11 +427,11 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 	}
 	switch r.Is.text {
 	case "fail":
-		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrNoEffect)
+		return history.Output{}, errmark.Mark(r.classed(a), cluster.ErrNoEffect)
 	case notLeader:
-		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrNotLeader)
+		return history.Output{}, errmark.Mark(r.classed(a), cluster.ErrNotLeader)
 	case "gone":
-		return history.Output{}, fmt.Errorf("%s: %w", summarize(a), cluster.ErrGone)
+		return history.Output{}, errmark.Mark(r.classed(a), cluster.ErrGone)
 	case "absent":
 		if !canBeAbsent(in.F) {
 			return history.Output{}, unclearf(a,
@@ -430,38 +454,67 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 		}
 		return history.Output{Value: changes.Compacted}, nil
 	case "ok", "refused":
-		if err := r.rejectApparentError(a); err != nil {
-			return history.Output{}, err
-		}
-		return r.extractResult(a, history.Output{Swapped: r.Is.text == "ok" && in.F == history.CAS})
+		out, err := r.extractResult(a, history.Output{Swapped: r.Is.text == "ok" && in.F == history.CAS})
+		return out, acceptedAnswer{r, a}.markUnreadable(err)
 	default:
-		return history.Output{}, errors.New(summarize(a))
+		return history.Output{}, r.classed(a)
 	}
+}
+
+// classed returns the error for an answer that r calls no success. It keeps the store's words apart from the rule's.
+func (r *Rule) classed(a response) error {
+	answer := `"` + truncate(strings.TrimSpace(cmp.Or(a.serverError, a.text))) + `"`
+	if a.status != 0 {
+		answer = strings.TrimSuffix(fmt.Sprint(a.status, " ", answer), ` ""`)
+	}
+	return exchange.Classed{Answer: answer, Rule: r.Is.whereInDescription(), Is: r.Is.text}
 }
 
 // extractResult copies the value and the revision from the response to out, if the rule gives paths for them. If such a
 // path leads to a missing or malformed field, the operation's outcome is unknown.
-func (r *Rule) extractResult(a response, out history.Output) (history.Output, error) {
-	if r.Value.text != "" {
-		v, ok := r.lookup(a, r.Value.text)
-		if !ok {
-			return history.Output{}, unclearf(a, "the answer has no %s", r.Value)
-		}
-		var err error
-		out.Value, err = r.value(v)
-		if err != nil {
-			message, isText := v.(rawText)
-			expectsJSON := r.As.text != "base64" && r.Each.text == ""
-			if isText && expectsJSON && !json.Valid([]byte(message)) {
-				return history.Output{}, unclearf(a,
-					"the text %q at %s is not JSON: put a rule for such an answer before the one in line %d, or "+
-						"write as: string if the text itself is the value", truncate(string(message)), r.Value,
-					r.Is.line)
-			}
-			return history.Output{}, unclearf(a, "the field at %s is not a value, as %v", r.Value, err)
+func (r *Rule) extractResult(a response, out history.Output) (_ history.Output, err error) {
+	if err := r.rejectApparentError(a); err != nil {
+		return history.Output{}, err
+	}
+	if r.Value.text == "" {
+		return r.extractRevision(a, out)
+	}
+
+	out.Value, err = r.extractValue(a)
+	if _, acceptsAny := r.encoding(); acceptsAny {
+		// Clients store only JSON, and never null. In a field, though, null is how a store says that it has nothing.
+		isStoredNull := a.status != 0 && r.Value.text == "." && out.Value == history.Absent
+		if err != nil || isStoredNull {
+			out.Value = corruptValue(a.text)
+			return out, nil
 		}
 	}
+	if err != nil {
+		return history.Output{}, err
+	}
 	return r.extractRevision(a, out)
+}
+
+// extractValue returns the value at the path r.Value.
+func (r *Rule) extractValue(a response) (history.Value, error) {
+	if a.ambiguity != nil {
+		return history.Absent, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
+	}
+	v, ok := r.lookup(a, r.Value.text)
+	if !ok {
+		return history.Absent, unclearf(a, "the answer has no %s", r.Value)
+	}
+
+	value, err := r.value(v)
+	if err == nil {
+		return value, nil
+	}
+	encoding, _ := r.encoding()
+	message, isText := v.(rawText)
+	if isText && encoding != "base64" && r.Each.text == "" && !json.Valid([]byte(message)) {
+		return history.Absent, unclearf(a, "the text at %s is not JSON, and the rule does not say `as: string`", r.Value)
+	}
+	return history.Absent, unclearf(a, "the field at %s is not a value, as %s", r.Value, textfmt.Truncate(err.Error(), 80))
 }
 
 // extractRevision is like [Rule.extractResult], but leaves the value as it is.

@@ -127,9 +127,10 @@ type Rule struct {
 	Has      Word          `yaml:"has" doc:"a path that must be in the answer, and not null"`
 	Lacks    Word          `yaml:"lacks" doc:"a path that must not be in the answer, or be null"`
 	Where    Ordered[Text] `yaml:"where" doc:"the values required at these paths, as templates"`
+	Expects  Word          `yaml:"expects" doc:"for a cas: the rule fits only if the request expects an empty key (nothing), or only if it expects a value" words:"nothing value"`
 	Is       Word          `yaml:"is" doc:"ok: it happened. absent: it happened, and there was nothing. refused: the compare-and-set found another value. fail: it certainly had no effect. not-leader: the same, because only the leader serves; the client tries the next node. info: the outcome is unknown. gone: the healthy store says that the stored data no longer exists. compacted: the store has discarded the revision that a range asked for. next: go on with the next step" words:"ok absent refused fail not-leader info gone compacted next" must:"yes"`
 	Value    Word          `yaml:"value" doc:"the path of the result: names and numbers joined by dots, * for every element, . for the whole answer, header:NAME for a response header"`
-	As       Word          `yaml:"as" doc:"how the value is encoded. json: the value itself. text: a string that holds the value as JSON. string: a string that is the value. base64: such a string in base64. any: JSON, and any other text is a string that nobody wrote" words:"json text string base64 any"`
+	As       Word          `yaml:"as" doc:"how the value is encoded. json: the value itself. text: a string that holds the value as JSON. string: a string that is the value. base64: such a string in base64. any: JSON, and any other content is a value that nobody wrote. text-or-any, string-or-any, base64-or-any: the same for those encodings" words:"json text string base64 any text-or-any string-or-any base64-or-any"`
 	Each     Text          `yaml:"each" doc:"a template that builds the JSON text of a value from the field at that path, or from each match if value has a *"`
 	Revision Word          `yaml:"revision" doc:"the path of the revision that the key has now"`
 	Take     Ordered[Word] `yaml:"take" doc:"paths of values that later steps get as {{.Taken.NAME}}"`

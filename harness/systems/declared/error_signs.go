@@ -84,14 +84,20 @@ func (r *Rule) rejectApparentError(a response) error {
 	}
 	// Also accept the response if the rule tests the body. The user has then chosen which bodies the rule
 	// matches, so it cannot have matched an error message by oversight. With "as: any", every body is a value.
-	if r.inspectsContent() || r.As.text == "any" {
+	if _, acceptsAny := r.encoding(); r.inspectsContent() || acceptsAny {
 		return nil
 	}
-	if sign := errorSign(a.doc); sign != "" {
+
+	sign := errorSign(a.doc)
+	switch {
+	case sign == "":
+		return nil
+	case r.expectsValue(): // the advice is that for any unreadable value
+		return unclearf(a, "the answer may be an error")
+	default:
 		return unclearf(a, "the rule in line %d says %s to any text, and this one reads like an error: put a rule "+
 			"such as {%s, is: info} before it", r.Is.line, r.Is, sign)
 	}
-	return nil
 }
 
 // rejectWebPage returns an error if the response is an HTML page with a status of success, and r does not look at its

@@ -163,7 +163,8 @@ func readHTTPResponse(resp *http.Response, stream *stream) (response, error) {
 		return response{}, err
 	}
 	doc, ambiguity := parseBody(body)
-	return response{status: resp.StatusCode, text: string(body), doc: doc, ambiguity: ambiguity}, nil
+	isUnframed := resp.Close && resp.ContentLength < 0 && len(resp.TransferEncoding) == 0 && !resp.Uncompressed
+	return response{status: resp.StatusCode, text: string(body), doc: doc, ambiguity: ambiguity, isUnframed: isUnframed}, nil
 }
 
 // readBody reads the body of a response. One of more than maxResponseBytes is an unclear answer.

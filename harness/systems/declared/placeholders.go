@@ -2,6 +2,7 @@ package declared
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,6 +45,13 @@ func (c placeholderClient) Invoke(ctx context.Context, in history.Input) (histor
 	out, err := c.Client.Invoke(ctx, in)
 	if err == nil && in.F == history.CAS && !out.Swapped {
 		out, err = c.resultOfRefusal(ctx, in, out, before)
+	}
+
+	// The refusal for an empty key may have no value at all. That is a gap in the rules, but no sign of corruption.
+	if why, ok := errors.AsType[*unclearError](err); ok && why.unreadable != 0 && in.F == history.CAS {
+		if c.registers.interpret(in, history.Text(""), before) != literal {
+			why.unreadable = 0
+		}
 	}
 
 	c.registers.end(history.Op{In: in, Out: out, Outcome: cluster.OutcomeOf(err)}, before)

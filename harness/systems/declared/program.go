@@ -150,6 +150,10 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 	}
 	e.Is = is
 	if why, ok := errors.AsType[*unclearError](err); ok {
+		if is == "refused" || is == "ok" && (in.F.Tells() || in.F == history.Txn) {
+			why.unreadable = history.ValueUnreadable
+			why.advice = `if the store gave no value, the client program must answer {"is": "info"}`
+		}
 		e.Is, e.Why = "info", why.why
 		c.killProgram() // its further output cannot be trusted
 	}

@@ -348,7 +348,7 @@ append: {redis: [APPEND, "{{.Key}}", "{{.Value}}"], answers: [{match: "[0-9]", i
 func TestNestedRedisErrorIsUnknown(t *testing.T) {
 	parts, err := reply("*2\r\n+OK\r\n-WRONGTYPE no\r\n")
 	require.NoError(t, err)
-	_, err = (&Rule{}).output(redisResponse(parts), history.Input{F: history.Write})
+	_, err = (*Rule)(nil).output(redisResponse(parts), history.Input{F: history.Write})
 	require.ErrorContains(t, err, "one of its parts is the error WRONGTYPE")
 	require.Equal(t, history.Unknown, cluster.OutcomeOf(err))
 }

@@ -100,6 +100,9 @@ var composeServices = regexp.MustCompile(`(?m)^services:`)
 
 // decodeTree decodes a description's tree into d.
 func decodeTree(body ast.Node, vars variables, d *Description) error {
+	if err := rejectStrayTemplates(body, reflect.TypeFor[Description](), ""); err != nil {
+		return err
+	}
 	body, err := prepareTree(body, reflect.TypeFor[Description](), vars)
 	if err != nil {
 		return err

@@ -25,6 +25,7 @@ type response struct {
 	doc         any    // the parsed response: a JSON value, or rawText
 	unsent      bool   // the server refused the connection, so the request was never sent
 	ambiguity   error  // non-nil if JSON parsers could disagree about the body; see parseBody
+	isUnframed  bool   // only the end of the connection marked the end of an HTTP body
 
 	headers http.Header // HTTP headers, or gRPC metadata
 	code    string      // gRPC status; empty for other protocols
@@ -117,11 +118,9 @@ func textValue(s, as string) (history.Value, error) {
 // If the rule has a template in r.Each, that template builds the result. Otherwise v is decoded from the
 // encoding that r.As names, such as "base64".
 func (r *Rule) value(v any) (history.Value, error) {
-	if r.As.text == "any" {
-		return anyValue(v), nil
-	}
 	if r.Each.text == "" {
-		return toValue(v, r.As.text)
+		encoding, _ := r.encoding()
+		return toValue(v, encoding)
 	}
 	all, several := v.([]any)
 	if !several || !strings.Contains(r.Value.text, "*") {
@@ -132,16 +131,6 @@ func (r *Rule) value(v any) (history.Value, error) {
 		return history.Absent, err
 	}
 	return history.List(items...), nil
-}
-
-// anyValue converts stored bytes to a value. Clients store only JSON, and never null. So any other content is
-// corrupt, and becomes a string, which the checker will find that nobody wrote.
-func anyValue(v any) history.Value {
-	value, err := toValue(v, "")
-	if err != nil || value == history.Absent || checkRecordable(value) != nil {
-		return history.Text("corrupt: " + truncate(formatValue(v)))
-	}
-	return value
 }
 
 // expandEach executes the template r.Each with v as its data, and parses the output as a JSON value.
@@ -172,7 +161,7 @@ func (r *Rule) lookup(a response, path string) (any, bool) {
 	doc, exists := lookupPath(a.doc, path)
 	switch doc.(type) {
 	case json.Number, bool: // with "as: string", keep plain text that happens to be valid JSON
-		if r.As.text == "string" && path == "." {
+		if encoding, _ := r.encoding(); encoding == "string" && path == "." {
 			return rawText(a.text), true
 		}
 	}
@@ -219,6 +208,9 @@ func (r *Rule) matches(a response, scope any) bool {
 		return false
 	}
 	if r.Match.Regexp != nil && !r.Match.matches(a.text) {
+		return false
+	}
+	if asked, ok := scope.(asking); ok && r.Expects.text != "" && (asked.Expect == "") != (r.Expects.text == "nothing") {
 		return false
 	}
 	if r.Has.text != "" && !r.hasPath(a, r.Has.text) {

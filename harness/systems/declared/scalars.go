@@ -54,6 +54,14 @@ func (p position) where() string {
 	return fmt.Sprintf("line %d", p.line)
 }
 
+// whereInDescription is like where, for a message that is not about the description alone.
+func (p position) whereInDescription() string {
+	if p.origin != "" {
+		return p.where()
+	}
+	return p.where() + " of the description"
+}
+
 // positionError is an error with a source position.
 type positionError struct {
 	position

@@ -39,6 +39,7 @@ type System struct {
 	likelyLeader atomic.Pointer[history.NodeID] // the node to ask first after a refusal; see not_leader.go
 
 	succeeded  sync.Map // the operations that have succeeded; see classifyError
+	refusals   sync.Map // the latest response of each node that was no success; see ProposeNotLeader
 	claims     claimTable
 	incumbents sync.Map // the nodes that have been seen to lead, and not refused since; see target.go
 	proxied    proxiedPorts

@@ -76,7 +76,7 @@ func (r *route) target(ctx context.Context, f history.Func) (cluster.Node, error
 
 // noLeaderError returns the error of an operation that was not sent, because the search for the leader ended with cause.
 func noLeaderError(cause error) error {
-	err := fmt.Errorf("nobody knows the leader: %w: %w", cause, cluster.ErrNoEffect)
+	err := markNoEffect(fmt.Errorf("nobody knows the leader: %w", cause))
 
 	// If we did not understand the answer, the store may well have a leader, so this is no evidence of an outage.
 	if _, isUnclear := errors.AsType[*unclearError](cause); isUnclear || isProtocolError(cause) {

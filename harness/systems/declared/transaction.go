@@ -217,6 +217,9 @@ func (c *client) runRedisTxn(
 		operation, _ := store.get(string(m.F))
 		one, asked := redisResponse(results[i]), history.Input{F: m.F, Key: m.Key, Value: m.Value}
 		out, err := c.s.d.matchingRule(&operation.Question, one, c.templateData(at, asked)).output(one, asked)
+		if cluster.ErrorKindOf(err).IsUnreadable() {
+			return history.Output{}, err
+		}
 		if err != nil {
 			return history.Output{}, errors.New(err.Error()) // drop ErrNoEffect: the other commands were executed
 		}

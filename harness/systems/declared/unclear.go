@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,12 +24,18 @@ type unclearError struct {
 	advice        string // proposes a rule that would match the answer, if none did
 	isServerError bool   // the server itself marks the answer as an error
 	isOutage      bool   // the status says that the store is unavailable, whatever the request was
+
+	unreadable history.ErrorKind // 0 unless the answer counts as a result; see unreadable.go
+	accepted   *acceptedAnswer   // set with unreadable, except for a client program
 }
 
 func (u *unclearError) Error() string { return u.why + ": " + u.answer }
 
-// ErrorKind applies if classifyError did not wrap u in cluster.ErrMayServe.
-func (*unclearError) ErrorKind() history.ErrorKind { return history.ErrorUnlisted }
+// ErrorKind returns the kind of an unreadable value. Otherwise its result applies only if classifyError did not wrap u in
+// cluster.ErrMayServe.
+func (u *unclearError) ErrorKind() history.ErrorKind {
+	return cmp.Or(u.unreadable, history.ErrorUnlisted)
+}
 
 func unclearf(a response, format string, args ...any) error {
 	return &unclearError{
@@ -93,19 +100,27 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 		return nil
 	}
 	why, ok := errors.AsType[*unclearError](err)
-	if !ok && !isProtocolError(err) {
+	if !ok {
+		if isProtocolError(err) {
+			return mayServeError{err}
+		}
 		return err
 	}
-	if ok && why.isOutage {
-		return err
-	}
+
 	// If the server reports an error (status 500, say) for a kind of operation that has worked before, then the
 	// user's YAML has the request right, and the store is to blame.
-	if _, worked := s.succeeded.Load(operation); ok && why.isServerError && worked {
+	_, worked := s.succeeded.Load(operation)
+	isStoreDown := why.isOutage || why.isServerError && worked
+	if isStoreDown && why.unreadable == 0 {
 		return err
 	}
-	if ok && why.advice != "" {
-		err = fmt.Errorf("%w (%s)", err, why.advice)
+
+	advice := why.advice
+	if why.accepted != nil {
+		advice = s.d.adviseOnUnreadable(*why.accepted, f)
+	}
+	if advice != "" {
+		err = fmt.Errorf("%w (%s)", err, advice)
 	}
 	return mayServeError{err}
 }

@@ -54,8 +54,11 @@ func (d *Description) checkClassifications(f Word, q *Question, hasNextStep bool
 //
 // hasNextStep is true if the operation has another request after the one that r applies to.
 func (r *Rule) checkClassification(f Word, hasNextStep bool) error {
-	if r.Each.text != "" && r.As.text != "" {
+	if encoding, _ := r.encoding(); r.Each.text != "" && encoding != "" {
 		return r.As.errorf("each already builds the value: omit as")
+	}
+	if r.Expects.text != "" && history.Func(f.text) != history.CAS {
+		return r.Expects.errorf("only a cas expects something, and this rule also applies to %s: move it to the cas", f)
 	}
 	switch r.Is.text {
 	case "refused":
@@ -180,6 +183,9 @@ func (r *Rule) covers(other *Rule) bool {
 		return false
 	}
 	if r.Lacks.text != "" && r.Lacks.text != other.Lacks.text {
+		return false
+	}
+	if r.Expects.text != "" && r.Expects.text != other.Expects.text {
 		return false
 	}
 	for _, want := range r.Where {

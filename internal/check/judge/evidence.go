@@ -49,6 +49,7 @@ type Evidence struct {
 	pollsTried   bool
 	delivered    bool // some poll returned an entry
 	service      service
+	unreadable   unreadableValues
 	faults       []history.Span
 	// sets records, by key, whether a set was read after an element was added to it. Without such a read, a
 	// lost element would go unseen, so the history proves nothing.
@@ -79,6 +80,7 @@ func (e *Evidence) Add(op *history.Op) {
 	default:
 		e.Counts.Unknown++
 	}
+	e.unreadable.add(op)
 	if op.In.F == history.Follow && op.Outcome != history.Unknown { // it may not have reached the node
 		return
 	}
@@ -192,6 +194,9 @@ const setModel = "set"
 // nothing to judge", and the remedy. The reason is "" if the history has enough evidence. The argument is the ID
 // of the model being checked, and may be empty.
 func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) {
+	if reason := e.Unreadable(); reason != "" {
+		return reason, checker.MoreRules
+	}
 	if reason := e.service.describeUnclear(e.StartUp); reason != "" {
 		return reason, checker.MoreRules
 	}
@@ -220,9 +225,6 @@ func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) 
 
 // Warnings returns the weaknesses of the history that do not change its verdict.
 func (e *Evidence) Warnings() (warnings []string) {
-	if text := e.service.describeIdleNodes(); text != "" {
-		warnings = append(warnings, text)
-	}
 	// A short history may be meant to show that a failed write stays invisible. A longer one is Unknown.
 	updates := e.service.updates
 	if e.observed && updates.served == 0 && 0 < updates.unserved && updates.unserved < silenceRequestsMin {

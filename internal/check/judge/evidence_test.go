@@ -122,33 +122,24 @@ func TestUsersOwnPropertyNeedsNoRead(t *testing.T) {
 	require.Equal(t, checker.Valid, h.Evidence.DowngradeIfVacuous(own, checker.Verdict{Status: checker.Valid}).Status)
 }
 
-func TestWarnsIfMostNodesNeverServed(t *testing.T) {
-	warnings := func(idle ...history.NodeID) []string {
-		all := []stretch{served(history.Read, 20, 0, 9)}
-		for _, node := range idle {
-			all = append(all, stretch{f: history.Read, outcome: history.Failed, node: node, count: 20, to: 9})
-		}
-		return Hold(historyOf(all...)).Evidence.Warnings()
+func TestOneUnreadableValueIsEnoughUnlessAFaultCutItOff(t *testing.T) {
+	kill := []history.Span{{Start: 4 * time.Second, End: 6 * time.Second}}
+	for _, c := range []struct {
+		kind     history.ErrorKind
+		second   int
+		isEnough bool
+	}{
+		{history.ValueUnreadable, 2, false},
+		{history.ValueUnreadable, 5, false},
+		{history.ValueIncomplete, 2, false},
+		{history.ValueIncomplete, 5, true},
+	} {
+		odd := stretch{f: history.Read, outcome: history.Unknown, kind: c.kind, count: 1, from: c.second, to: c.second}
+		h := historyOf(served(history.Read, 5000, 0, 9), odd)
+		h.Faults = kill
+		reason, _ := Hold(h).Evidence.Missing("")
+		require.Equal(t, c.isEnough, reason == "", "%s at %d s: %s", c.kind, c.second, reason)
 	}
-	require.Empty(t, warnings("n2"))
-	require.Len(t, warnings("n2", "n3"), 1)
-	require.Contains(t, warnings("n2", "n3")[0], "2 of 3 nodes")
-}
-
-func TestTheWarningOnIdleNodesQuotesTheirLastError(t *testing.T) {
-	b := history.NewBuilder()
-	for i, text := range []string{"refused", "refused", "another protocol"} {
-		now := time.Duration(i) * time.Second
-		for _, node := range []history.NodeID{"n1", "n2", "n3"} {
-			b.Invoke(0, node, history.Input{F: history.Read, Key: "k"}, now)
-			if node == "n1" {
-				b.Complete(0, history.Output{}, history.OK, "", now)
-			} else {
-				b.Complete(0, history.Output{}, history.Failed, text, now)
-			}
-		}
-	}
-	require.Regexp(t, "n2, n3. At n2, .* ended with: another protocol$", Hold(b.History(0)).Evidence.Warnings()[0])
 }
 
 func TestASlowStartWeakensNoEvidence(t *testing.T) {

@@ -76,12 +76,9 @@ func (t *tallies[K]) of(key K) *tally {
 // service records where and when requests succeeded.
 type service struct {
 	updates  tally
-	bySecond tallies[time.Duration] // by the second in which the request ended
-	byNode   tallies[history.NodeID]
+	bySecond tallies[time.Duration]      // by the second in which the request ended
 	replies  tallies[funcSecond]         // here, unserved counts only the unclear replies
 	unclear  map[history.Func]history.Op // the last unclear reply to each function
-	// idleErrors holds the last failed request of each node. It is kept up to date only until the node serves one.
-	idleErrors map[history.NodeID]history.Op
 }
 
 // funcSecond selects the requests of one function that ended in one second.
@@ -108,22 +105,6 @@ func (s *service) add(op *history.Op) {
 		s.updates.add(served)
 	}
 	s.bySecond.of(second).add(served)
-	if op.Node != "" {
-		s.addToNode(op, served)
-	}
-}
-
-func (s *service) addToNode(op *history.Op, served bool) {
-	t := s.byNode.of(op.Node)
-	t.add(served)
-	if t.served > 0 || op.Err == "" || op.Invoke < s.idleErrors[op.Node].Invoke {
-		return
-	}
-
-	if s.idleErrors == nil {
-		s.idleErrors = map[history.NodeID]history.Op{}
-	}
-	s.idleErrors[op.Node] = *op
 }
 
 // requestsSince counts the requests that ended in the second "start" or later.
@@ -243,25 +224,4 @@ func timeWithout(faults []history.Span, from, to time.Duration) (free time.Durat
 		from = max(from, f.End)
 	}
 	return free + max(0, to-from)
-}
-
-// describeIdleNodes returns a warning if most of the nodes that got requests never served one, or "".
-func (s *service) describeIdleNodes() string {
-	const requestsMin = 3 // a node may well fail its only request
-	var idle []string
-	for _, node := range slices.Sorted(maps.Keys(s.byNode.all)) {
-		if t := s.byNode.all[node]; t.served == 0 && t.unserved >= requestsMin {
-			idle = append(idle, string(node))
-		}
-	}
-	if s.requestsSince(0).served == 0 || 2*len(idle) <= len(s.byNode.all) {
-		return ""
-	}
-
-	warning := fmt.Sprintf("Warning: %d of %d nodes never served a request, so the verdict says little about them: %s.",
-		len(idle), len(s.byNode.all), textfmt.JoinFirst(idle, 10))
-	if op, hasError := s.idleErrors[history.NodeID(idle[0])]; hasError {
-		warning += fmt.Sprintf(" At %s, %s", idle[0], checker.Cause(op))
-	}
-	return warning
 }

@@ -3,11 +3,13 @@ package violation
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"
 )
 
@@ -180,8 +182,6 @@ func Illustrate(c *checker.Core, allKeys []string, lookup func(key string) ([]hi
 // key whose value was read. They also quote the error of each failed request, because a request that took effect although
 // it failed may just have an answer that the store's description misreads.
 func Annotate(c *checker.Core) []string {
-	const errorRunesMax = 160
-
 	sentences := slices.Clone(c.Sentences)
 	insert := func(sentence string) {
 		if !slices.Contains(sentences, sentence) {
@@ -198,13 +198,31 @@ func Annotate(c *checker.Core) []string {
 		}
 	}
 	for _, op := range shown.Named {
-		if op.Outcome != history.Failed || op.In.ReadOnly() || op.Err == "" {
+		if op.Outcome != history.Failed || op.In.ReadOnly() {
 			continue
 		}
-		answer := textfmt.Quote(textfmt.Truncate(op.Err, errorRunesMax))
-		insert(textfmt.Capitalize(op.Subject()) + " had failed with " + answer + ".")
+		if failure := describeFailure(op.Err); failure != "" {
+			insert(textfmt.Capitalize(op.Subject()) + " " + failure + ".")
+		}
 	}
 	return sentences
+}
+
+// outcomeSuffix matches the words that Senkei's clients add to an error, to say what became of the operation.
+var outcomeSuffix = regexp.MustCompile(`((^|: )(the node is not the leader|` + history.Gone + `|the operation had no effect))+$`)
+
+// describeFailure says how an operation failed with the given error, or returns "" if the error says nothing. A reader may
+// pass the sentence on to the store's authors, so Senkei's own words stay outside of its quotes.
+func describeFailure(errText string) string {
+	const errorRunesMax = 160
+
+	if classed, ok := exchange.ParseClassed(errText); ok {
+		return "was answered with " + classed.Error()
+	}
+	if said := outcomeSuffix.ReplaceAllString(errText, ""); said != "" {
+		return "had failed with " + textfmt.Quote(textfmt.Truncate(said, errorRunesMax))
+	}
+	return ""
 }
 
 // restoreOutcomes gives their final outcomes to the operations that were open when the proof ended, or that a check made

@@ -23,6 +23,14 @@ type LogShortener interface {
 	ShortLog(set []string) []string
 }
 
+// RuleProposer is a system that can word the changes to its description which settle a run. Each is an imperative phrase.
+type RuleProposer interface {
+	// ProposeNotLeader returns the change which says that a node refuses its requests by design, or "" if there is none.
+	ProposeNotLeader(n history.NodeID) string
+	// ProposeAbsent returns the change which says that a register with this value has been deleted.
+	ProposeAbsent(tombstone history.Value) string
+}
+
 // FileGiver is a system that puts files, such as a configuration, into its nodes' data directories.
 type FileGiver interface{ GivenFiles() []string }
 

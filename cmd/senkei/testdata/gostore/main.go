@@ -215,6 +215,8 @@ func main() {
 			go panic("the value does not fit a page")
 		case isLong && *defect == "cut-long":
 			s.put(r.PathValue("key"), string(value[:longBytes])+`"`)
+		case isLong && *defect == "tear-long":
+			s.put(r.PathValue("key"), string(value[:longBytes]))
 		case *defect == "numbers-only":
 			n, _ := strconv.Atoi(string(value))
 			s.put(r.PathValue("key"), strconv.Itoa(n))

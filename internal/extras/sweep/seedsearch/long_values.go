@@ -25,7 +25,7 @@ import (
 //	the probe                                              the seeds write
 //	passes                                                 long values
 //	has a node that fails                                  long values, and the probe counts
-//	has its values refused, or answers not understood      numbers, with a warning
+//	has its values refused, or only updates unclear        numbers, with a warning
 //	fails otherwise, and the store can return a text       long values, and the probe counts
 //	fails otherwise, and not even a short text returns     numbers, with a warning
 //
@@ -87,13 +87,15 @@ func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProb
 
 	v := r.Result.Checks
 	isRefused := !values.acknowledged || tally.OutcomeOf(v) == tally.Starved
+	mayHaveDamaged := values.acknowledged && values.mayBeDamaged
+	isUnfit := (isRefused || tally.IsMisunderstood(v)) && !mayHaveDamaged
 	switch {
 	case v.Status == checker.Valid:
 		r.Discard()
 		return s.probeRecovery(ctx, kind)
 	case showsNodeFailure(r) || values.unsupported || r.HasOverstayed():
 		return failedProbe(r), nil
-	case v.Status == checker.Unknown && (isRefused || tally.IsMisunderstood(v)):
+	case v.Status == checker.Unknown && isUnfit:
 		return unfitProbe(r), nil
 	case values.readBack:
 		return failedProbe(r), nil
@@ -147,6 +149,7 @@ func unfitProbe(r *experiment.Run) *valueProbe {
 type valueFacts struct {
 	acknowledged bool // a write succeeded
 	readBack     bool // a read returned a value as it was written
+	mayBeDamaged bool // an answer that should have held a value was not understood
 	unsupported  bool // the run could not be simulated, and so says nothing about values
 }
 
@@ -192,6 +195,8 @@ func valueFactsOf(ops []history.Op) (facts valueFacts) {
 			written[op.In.Value] = true
 			facts.acknowledged = facts.acknowledged || op.Outcome == history.OK
 		}
+		isUnclearRead := op.In.F == history.Read && op.EndedWith(history.ReplyUnclear)
+		facts.mayBeDamaged = facts.mayBeDamaged || isUnclearRead || op.ErrKind.IsUnreadable()
 	}
 	facts.readBack = slices.ContainsFunc(ops, func(op history.Op) bool {
 		return op.In.F == history.Read && op.Outcome == history.OK && written[op.Out.Value]
