@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/check/election"
+	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 
@@ -68,13 +71,20 @@ func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 // sharedTerm is the kind of the verdict on two leaders of one term.
 const sharedTerm checker.Kind = "shared-term"
 
-// oneLeaderPerTerm reports a term for which the status polls show two leaders. That is a violation for the reference
-// store. Another store gets a warning, because its terms need not mean what Raft's do.
+// The values of [Test.Terms].
+const (
+	// ExclusiveTerms promises that no two nodes lead one term, as in Raft.
+	ExclusiveTerms = "exclusive"
+	// SharedTerms allows that.
+	SharedTerms = "shared"
+)
+
+// oneLeaderPerTerm reports a term for which the status polls show two leaders. That is a violation if the store promises
+// exclusive terms, as the reference store does, or if no other meaning of its terms explains the answers.
 func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
-	const name = "election safety"
 	return func(r Recorded) (checker.Property, error) {
-		// The simulator has this rule itself, and a store without a disk forgets its votes.
-		if r.Test.traits().ChecksInvariants || r.Test.Crash == KeepsNothing {
+		t := r.Test
+		if t.traits().ChecksInvariants || t.Terms == SharedTerms { // the simulator has this rule itself
 			return nil, nil
 		}
 		seen, err := r.observations()
@@ -87,42 +97,71 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 		}
 
 		// Another store may start its terms again, or read its leader and its term at different moments.
-		isReference := r.Test.System == "node" && !r.Test.isDescribed()
+		isReference := t.System == "node" && !t.isDescribed()
 		pollsMin := 1
 		if !isReference {
 			seen, pollsMin = withRisingTerms(seen), 2
 		}
 
-		// A server that has joined again goes by a new name, under which it would count as a second leader.
-		var polls []election.Poll
-		for _, o := range answeredPolls(seen) {
-			if o.Follows == "" || slices.Contains(r.Test.Nodes, o.Follows) {
-				polls = append(polls, election.Poll(o))
-			}
-		}
+		polls := t.electionPolls(seen, applied)
 		shared, found := election.FindSharedTerm(polls, pollsMin)
-
-		switch {
-		case !found:
+		if !found {
 			return nil, nil
-		case r.Test.mayHaveLostVotes(applied, kinds):
-			return asWarning(name, shared.String()+" A fault may have made a node forget its vote.")
-		case !isReference:
-			return asWarning(name, shared.String()+" In Raft, that is a bug in the election, even if no client noticed it.")
 		}
-		return asProperty(metadataProperty{name, func() checker.Verdict {
-			return checker.Verdict{
-				Status: checker.Invalid, Kind: sharedTerm, Summary: "a term had two leaders", Reason: shared.String(),
-			}
-		}})
+
+		v := checker.Verdict{Kind: sharedTerm, Summary: checker.NothingProved, Reason: shared.String()}
+		switch fault := t.faultThatLosesVotes(applied, kinds, shared.Second.Told); {
+		case fault != "" && isReference:
+			v.Reason += fmt.Sprintf(" The %s fault may have made a node forget its vote. Repeat the run without it.", fault)
+		case fault != "":
+			v.Reason += fmt.Sprintf(" The %s fault may have made a node forget its vote. Repeat the run without it, or add "+
+				"`terms: %s` to the description's promise if two nodes may lead one term.", fault, SharedTerms)
+		case isReference || t.Terms == ExclusiveTerms || shared.IsProof(polls, pollsMin):
+			v.Status, v.Summary = checker.Invalid, "a term had two leaders"
+		default:
+			v.Reason += fmt.Sprintf(" In Raft, that is a bug in the election. Add `terms: %s` to the description's promise if "+
+				"it is one in this store too, or `terms: %s` if its terms lag or mean something else.", ExclusiveTerms, SharedTerms)
+		}
+		return asProperty(metadataProperty{"election safety", func() checker.Verdict { return v }})
 	}
 }
 
-// mayHaveLostVotes reports whether the run had a fault after which even a correct node may vote twice in one term.
-func (t Test) mayHaveLostVotes(applied nemesis.Schedule, kinds nemesis.Table) bool {
-	mayHaveLostDisks := slices.ContainsFunc(kinds, func(k nemesis.Kind) bool {
-		isUnconfirmed := slices.ContainsFunc(t.Deviations, func(d nemesis.Deviation) bool { return d.Kind == k.Name() })
-		return k.LosesDisks && (isUnconfirmed || slices.Contains(applied.Kinds(), k.Name()))
-	})
-	return mayHaveLostDisks || len(t.Defined) > 0
+// electionPolls returns the answers in which no term may have two leaders.
+func (t Test) electionPolls(seen []expect.Observation, applied nemesis.Schedule) (polls []election.Poll) {
+	// A store that keeps nothing has declared that a crash takes its votes.
+	end := time.Duration(math.MaxInt64)
+	for _, s := range slices.Concat(applied, asPendingKills(t.Deviations)) {
+		if t.Crash == KeepsNothing && promise.IsCrash(s.Fault.Kind(), t.Defined) {
+			end = min(end, s.Start())
+		}
+	}
+
+	// A server that has joined again goes by a new name, under which it would count as a second leader.
+	for _, o := range answeredPolls(seen) {
+		if o.Told < end && (o.Follows == "" || slices.Contains(t.Nodes, o.Follows)) {
+			polls = append(polls, election.Poll(o))
+		}
+	}
+	return polls
+}
+
+// faultThatLosesVotes returns the kind of a fault that began before the given time, and after which even a correct node may
+// vote twice in one term. It returns "" if there was none.
+func (t Test) faultThatLosesVotes(applied nemesis.Schedule, kinds nemesis.Table, before time.Duration) string {
+	mayLoseVotes := func(kind string) bool {
+		return slices.ContainsFunc(kinds, func(k nemesis.Kind) bool { return k.LosesDisks && k.Name() == kind }) ||
+			slices.ContainsFunc(t.Defined, func(d nemesis.Definition) bool { return d.Name == kind })
+	}
+
+	for _, s := range applied {
+		if s.Start() < before && mayLoseVotes(s.Fault.Kind()) {
+			return s.Fault.Kind()
+		}
+	}
+	for _, d := range t.Deviations {
+		if d.From < before && mayLoseVotes(d.Kind) {
+			return d.Kind
+		}
+	}
+	return ""
 }

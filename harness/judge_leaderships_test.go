@@ -4,15 +4,19 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/harness/report"
+	"senkei/harness/systems/declared"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -45,40 +49,72 @@ func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
 	}
 }
 
-func TestTwoLeadersOfATermAccuseOnlyTheReferenceStore(t *testing.T) {
-	nodes := []history.NodeID{"n1", "n2"}
-	replace := nemesis.Schedule{{Fault: nemesis.Replace{Targets: nemesis.Targets{Names: nodes[:1]}}}}
-	for _, c := range []struct {
-		system  string
-		polls   time.Duration
-		applied nemesis.Schedule
-		status  checker.Status
-		reason  string
-	}{
-		{"node", 1, nil, checker.Invalid, "led term 7"},
-		{"node", 1, replace, checker.Valid, "forget its vote"},
-		{"store.yaml", 2, nil, checker.Valid, "a bug in the election"},
-		{"store.yaml", 1, nil, checker.Valid, ""},
-	} {
-		var lines bytes.Buffer
-		for at := range c.polls {
-			for _, n := range nodes {
-				status := cluster.Status{Node: n, Leader: n, Leads: true, Term: 7}
-				require.NoError(t, json.NewEncoder(&lines).Encode(expect.Observation{Asked: at, Told: at, Status: status}))
-			}
+// judgeTerms returns the verdict on polls that commas separate. In the answer "127", n1 names n2 as the leader of term 7.
+// Poll i is at i seconds.
+func judgeTerms(t *testing.T, test Test, applied nemesis.Schedule, polls string) checker.Verdict {
+	var lines bytes.Buffer
+	for i, poll := range strings.Split(polls, ",") {
+		at := time.Duration(i) * time.Second
+		for word := range strings.FieldsSeq(poll) {
+			n, leader := history.NodeID("n"+word[:1]), history.NodeID("n"+word[1:2])
+			status := cluster.Status{Node: n, Leader: leader, Leads: n == leader, Term: uint64(word[2] - '0')}
+			require.NoError(t, json.NewEncoder(&lines).Encode(expect.Observation{Asked: at, Told: at, Status: status}))
 		}
-		dir := Dir(t.TempDir())
-		require.NoError(t, os.WriteFile(dir.files().Observations(), lines.Bytes(), 0o600))
-		require.NoError(t, dir.files().WriteSchedule(c.applied))
-
-		p, err := oneLeaderPerTerm(nemesis.Kinds())(Recorded{Dir: dir, Test: Test{System: c.system, Nodes: nodes}})
-		require.NoError(t, err)
-		if c.reason == "" {
-			require.Nil(t, p)
-			continue
-		}
-		v := p.Check(t.Context(), history.History{}, checker.Limits{})
-		require.Equal(t, c.status, v.Status)
-		require.Contains(t, v.Reason, c.reason)
 	}
+	dir := Dir(t.TempDir())
+	require.NoError(t, os.WriteFile(dir.files().Observations(), lines.Bytes(), 0o600))
+	require.NoError(t, dir.files().WriteSchedule(applied))
+
+	test.Nodes = []history.NodeID{"n1", "n2", "n3"}
+	p, err := oneLeaderPerTerm(nemesis.Kinds())(Recorded{Dir: dir, Test: test})
+	require.NoError(t, err)
+	if p == nil {
+		return checker.Verdict{Status: checker.Valid}
+	}
+	return p.Check(t.Context(), history.History{}, checker.Limits{})
+}
+
+const usurpedTerm = "117 217 317, 117 217 317, 117 227 317, 117 227 317"
+
+func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
+	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
+	n3 := nemesis.Targets{Names: []history.NodeID{"n3"}}
+	at := func(seconds time.Duration, f nemesis.Fault) nemesis.Schedule {
+		return nemesis.Schedule{{At: seconds * time.Second, Fault: f}}
+	}
+	reference, described, diskless := Test{System: "node"}, Test{Described: true}, Test{Described: true, Crash: KeepsNothing}
+
+	for name, c := range map[string]struct {
+		test    Test
+		applied nemesis.Schedule
+		polls   string
+		want    checker.Status
+	}{
+		"the reference store, in one poll": {reference, nil, "117 227", invalid},
+		"another store, in one poll":       {described, nil, "117 217, 117 227", valid},
+		"another store, in two polls":      {described, nil, usurpedTerm, invalid},
+		"the new term comes late":          {described, nil, "117 217 317, 117 217 317, 227 327, 227 327, 228 328", valid},
+		"a disk was lost before":           {reference, at(1, nemesis.Replace{Targets: n3}), usurpedTerm, unknown},
+		"a disk was lost afterwards":       {described, at(9, nemesis.Replace{Targets: n3}), usurpedTerm, invalid},
+		"a crash took the votes":           {diskless, at(1, nemesis.Kill{Targets: n3}), usurpedTerm, valid},
+		"the crash came afterwards":        {diskless, at(9, nemesis.Kill{Targets: n3}), usurpedTerm, invalid},
+	} {
+		v := judgeTerms(t, c.test, c.applied, c.polls)
+		require.Equal(t, c.want, v.Status, "%s: %s", name, v.Reason)
+		require.Equal(t, c.want == valid, v.Reason == "", name)
+	}
+}
+
+func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
+	const takeover = "117 217 317, 117 217 317, 117 227 327, 117 227 327"
+	v := judgeTerms(t, Test{Described: true}, nil, takeover)
+	require.Equal(t, checker.Unknown, v.Status)
+
+	var settled []checker.Status
+	for _, line := range regexp.MustCompile("`(terms: .*?)`").FindAllStringSubmatch(v.Reason, -1) {
+		var promised declared.Promise
+		require.NoError(t, yaml.Unmarshal([]byte(line[1]), &promised))
+		settled = append(settled, judgeTerms(t, Test{Described: true, Terms: promised.Terms.String()}, nil, takeover).Status)
+	}
+	require.Equal(t, []checker.Status{checker.Invalid, checker.Valid}, settled)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"maps"
 	"math"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 	"senkei/checker/consistency"
 	"senkei/history"
 	"senkei/internal/check/judge"
+	"senkei/internal/check/pipeline"
 	"senkei/internal/harness/blame"
 	"senkei/internal/harness/promise"
 	"senkei/internal/harness/recovery"
@@ -26,9 +28,9 @@ import (
 
 const probeAnswersProperty = "answers after the faults"
 
-// probeContextOpsMax bounds the operations of the history that are checked again with the probe's. The probe's keys
-// that would exceed it are left out.
-const probeContextOpsMax = 100_000
+// probeBatchOpsMax bounds the operations of a long history that are in memory at once. Its keys are checked in batches
+// of about that size.
+const probeBatchOpsMax = 100_000
 
 // wrongAnswers holds the violations among the probe's answers. The zero value means that there are none.
 type wrongAnswers struct {
@@ -36,11 +38,10 @@ type wrongAnswers struct {
 	extended *judge.History // the history to which they refer
 }
 
-// checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or could not be read. It also sets
+// checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or were not all checked. It also sets
 // j.wrongAnswers. The store must have kept its promise in h itself.
 func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
-	path := j.dir.files().Probe()
-	extended, err := j.extendWithProbe(h, path)
+	probe, err := history.ReadFile(j.dir.files().Probe())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -48,16 +49,35 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 		return unprovedAnswers(err.Error())
 	}
 
-	// Only a violation counts. The history has given the evidence that a valid verdict needs.
-	held := judge.Hold(extended)
-	violations := slices.DeleteFunc(j.checkExtended(ctx, held, lim), func(v checker.Verdict) bool {
-		return v.Status != checker.Invalid
-	})
-	if len(violations) == 0 {
-		return nil
-	}
+	var undecided []checker.Verdict
+	for extended, err := range j.extendWithProbe(h, probe) {
+		if err != nil {
+			return unprovedAnswers(err.Error())
+		}
 
-	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, filepath.Base(path))
+		held := judge.Hold(extended)
+		var violations []checker.Verdict
+		for _, v := range j.checkExtended(ctx, held, lim) {
+			if v.Status == checker.Invalid {
+				violations = append(violations, v)
+			}
+			if v.Status == checker.Unknown && undecided == nil {
+				undecided = unprovedAnswers(fmt.Sprintf("the answers in %s were not shown to be right: %s", j.probeName(), v.Reason))
+				undecided[0].Remedy = v.Remedy
+			}
+		}
+		if len(violations) > 0 {
+			return j.reportWrongAnswers(violations, held)
+		}
+	}
+	return undecided
+}
+
+func (j *runJudge) probeName() string { return filepath.Base(j.dir.files().Probe()) }
+
+// reportWrongAnswers returns the verdict on the violations of an extended history, and sets j.wrongAnswers.
+func (j *runJudge) reportWrongAnswers(violations []checker.Verdict, held *judge.History) []checker.Verdict {
+	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, j.probeName())
 	if !isBuiltIn(j.workload) {
 		return unprovedAnswers(reason + " " + blame.OwnWorkload + ".")
 	}
@@ -83,25 +103,38 @@ func (j *runJudge) probeLookup() func(key string) []history.Op {
 	return func(key string) []history.Op { return byKey()[key] }
 }
 
-// extendWithProbe returns the operations of the probe at path, after those of h on the same keys.
-func (j *runJudge) extendWithProbe(h *judge.History, path string) (history.History, error) {
-	probe, err := history.ReadFile(path)
-	if err != nil {
-		return history.History{}, err
-	}
+// extendWithProbe yields the operations of the probe, after those of h on the same keys. Each of the probe's keys is in
+// exactly one of the histories.
+func (j *runJudge) extendWithProbe(h *judge.History, probe history.History) iter.Seq2[history.History, error] {
+	// A weak model relates the keys to each other, so it needs them together.
+	isBatched := !h.InMemory() && !j.test.guarantees().IsWeak()
 
-	var earlier, later []history.Op
-	lookup := h.Lookup()
-	for key, ops := range probe.ByKey() {
-		ofKey, err := lookup(key)
-		if err != nil {
-			return history.History{}, err
-		}
-		if len(ofKey) == 0 || len(earlier)+len(ofKey) <= probeContextOpsMax {
+	return func(yield func(history.History, error) bool) {
+		var earlier, later []history.Op
+		lookup := h.Lookup()
+		for key, ops := range probe.ByKey() {
+			ofKey, err := lookup(key)
+			if err != nil {
+				yield(history.History{}, err)
+				return
+			}
+
 			earlier, later = append(earlier, ofKey...), append(later, ops...)
+			if isBatched && len(earlier) >= probeBatchOpsMax {
+				if !yield(j.joinOps(h, earlier, later), nil) {
+					return
+				}
+				earlier, later = nil, nil
+			}
+		}
+		if len(later) > 0 {
+			yield(j.joinOps(h, earlier, later), nil)
 		}
 	}
+}
 
+// joinOps returns a history in which the later operations, which are the probe's, follow the earlier ones of h.
+func (j *runJudge) joinOps(h *judge.History, earlier, later []history.Op) history.History {
 	// The probe's file counts its events from 0 again.
 	offset := positionAfter(earlier, h.Faults)
 	nameClient := history.NameClients(j.test.Clients, len(j.test.clientNodes()))
@@ -119,7 +152,7 @@ func (j *runJudge) extendWithProbe(h *judge.History, path string) (history.Histo
 	for i := range all {
 		all[i].ID = i
 	}
-	return history.History{Ops: all, Faults: h.Faults, Leaders: h.Leaders}, nil
+	return history.History{Ops: all, Faults: h.Faults, Leaders: h.Leaders}
 }
 
 // positionAfter returns a position that follows every event of the operations and faults.
@@ -140,15 +173,27 @@ func positionAfter(ops []history.Op, faults []history.Span) (next int) {
 	return next
 }
 
-// checkExtended applies those checks of the run that need no final reads to the extended history.
+// checkExtended applies those checks of the run that need no final reads to the extended history. It returns no verdict that
+// is unknown only for a lack of evidence, since the history has given that.
 func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, lim checker.Limits) (all []checker.Verdict) {
 	p := j.workload.Property
 	promised := j.test.promiseChecker(extended, p)
 	lim.Orders = false
 
-	if !promised.IsWeak() || promise.IsTransactional(p) {
+	switch {
+	case !promised.IsWeak() || promise.IsTransactional(p):
 		_, allowed := promised.CheckProperty(ctx, p, lim)
 		all = append(all, allowed)
+	case j.test.convergence(p) == nil:
+		all = append(all, j.checkWeakModel(ctx, extended, lim))
+	}
+	all = slices.DeleteFunc(all, func(v checker.Verdict) bool { return v.Kind == checker.ThinEvidence })
+
+	// The other checks also ask for evidence, such as final reads or a watch. They count if they fail, or do not finish.
+	add := func(v checker.Verdict) {
+		if v.Status == checker.Invalid || isUnfinished(v) {
+			all = append(all, v)
+		}
 	}
 
 	// Of what the weak models forbid, convergence covers the answers that are wrong at any time. The session guarantees
@@ -160,14 +205,57 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 	converges := promise.Promise{Model: consistency.Eventual}.Convergence(p, settleTime)
 	isWeak := promised.IsWeak() || p == consistency.Sessions()
 	if isWeak && converges != nil && len(j.test.Outages) == 0 {
-		all = append(all, promised.CheckConvergence(ctx, converges, lim))
+		add(promised.CheckConvergence(ctx, converges, lim))
 	}
 
 	if origins := j.test.origins(j.workload); origins != nil {
-		all = append(all, extended.Check(ctx, origins, lim))
+		add(extended.Check(ctx, origins, lim))
 	}
 	if log, _ := changeLog(j.dir.recorded(j.test, j.workload)); log != nil { // it reads no file, and cannot fail
-		all = append(all, extended.Check(ctx, log, lim))
+		add(extended.Check(ctx, log, lim))
 	}
 	return all
+}
+
+// checkWeakModel checks the extended history against the weak model that the store promises.
+func (j *runJudge) checkWeakModel(ctx context.Context, extended *judge.History, lim checker.Limits) checker.Verdict {
+	p, sessions := j.workload.Property, judge.Hold(withOneNodePerSession(extended.History))
+	promised := j.test.promiseChecker(sessions, p)
+	strict, _ := promised.CheckProperty(ctx, p, lim)
+
+	var weaker *consistency.Judgement
+	if len(j.test.Outages) == 0 {
+		input := pipeline.Input{Ops: sessions}
+		weaker, _ = input.WeakerModels(ctx, p, strict, lim) // it reads no file, and cannot fail
+	}
+	return promised.ApplyModel(p, strict, weaker)
+}
+
+// withOneNodePerSession returns h with a process of its own for each further node that a process has asked. The probe sends
+// its clients from node to node, and a store need not carry their sessions along.
+func withOneNodePerSession(h history.History) history.History {
+	type session struct {
+		process history.Process
+		node    history.NodeID
+	}
+	var unused history.Process
+	for _, op := range h.Ops {
+		unused = max(unused, op.Process+1)
+	}
+
+	processes, isTaken := map[session]history.Process{}, map[history.Process]bool{}
+	h.Ops = slices.Clone(h.Ops)
+	for i, op := range h.Ops {
+		s := session{op.Process, op.Node}
+		if _, isKnown := processes[s]; !isKnown {
+			processes[s] = op.Process
+			if isTaken[op.Process] {
+				processes[s] = unused
+				unused++
+			}
+			isTaken[op.Process] = true
+		}
+		h.Ops[i].Process = processes[s]
+	}
+	return h
 }

@@ -29,8 +29,8 @@ import (
 //     and says when each is. The caller may add more in [JudgeOptions].
 //  4. Porcupine and Senkei's checker disagree on a key (addSecondOpinion). A key that Porcupine merely cannot finish
 //     keeps its verdict.
-//  5. The operations after the final reads cannot be read from their file, or got a wrong answer under a user's own
-//     workload, whose rules they may not suit (merge).
+//  5. The operations after the final reads cannot be read from their file, were not all checked, or got a wrong answer
+//     under a user's own workload, whose rules they may not suit (merge).
 //  6. The history could hardly have shown a violation: no operation or no read succeeded, nobody read a set after an
 //     add, no poll of a log returned an entry, many answers were not understood, or the store hardly served.
 //     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
@@ -191,10 +191,13 @@ func (j *runJudge) addSecondOpinion(ctx context.Context, v *verdicts, store prom
 }
 
 // checkWeakerModels sets r.Consistency to the models that the history still satisfies, if basis says that it is not
-// linearizable. It must come late, because it may use up the time limit.
+// linearizable. It must come late, because it may use up half of the time that is left.
 func (j *runJudge) checkWeakerModels(
 	ctx context.Context, r *pipeline.Result, basis checker.Verdict, lim checker.Limits,
 ) (err error) {
+	ctx, stop := judge.WithTimeShare(ctx, 50) // the rest is for the probe's answers
+	defer stop()
+
 	// The store was allowed to lose its data in an outage, but the weaker models would count the loss as a violation.
 	isWanted := j.test.guarantees().IsWeak() || !j.VerdictOnly
 	if isWanted && len(j.test.Outages) == 0 {

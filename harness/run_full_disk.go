@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/base/output"
 	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -22,11 +23,24 @@ var ErrDiskFull = errors.New("the disk is full, so the run was ended")
 // hostsNodes reports whether the nodes keep their data on this machine.
 func (t Test) hostsNodes() bool { return t.mustRecover() && !t.traits().External }
 
-// checkFreeSpace sets Test.FullDisk if the temporary directory, which holds the nodes' data, is full.
+// dataDirOf returns the folder of this machine in which c keeps data, apart from the temporary directory, or "".
+func dataDirOf(c cluster.Cluster) string {
+	keeper, err := cluster.As[traits.DataKeeper](c)
+	if err != nil {
+		return ""
+	}
+	return keeper.DataDir()
+}
+
+// checkFreeSpace sets Test.FullDisk if a file system that holds the nodes' data is full.
 func (r *run) checkFreeSpace() {
 	if r.test.hostsNodes() && output.IsDiskFull(os.TempDir()) {
 		r.outcome.FullDisk = fmt.Sprintf("no space was left in %s; set TMPDIR to a larger disk", os.TempDir())
 	}
+	if r.dataDir != "" && output.IsDiskFull(r.dataDir) {
+		r.outcome.FullDisk = "no space was left in " + r.dataDir
+	}
+
 	if r.outcome.FullDisk == "" && r.progress.violations > 0 {
 		r.violatedWithSpace = true
 	}

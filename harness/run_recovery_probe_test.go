@@ -362,6 +362,19 @@ func TestTheProbeRepeatsAFailedUpdateOfAnyShortLivedKey(t *testing.T) {
 	require.Contains(t, r.Reason, broken)
 }
 
+func TestAKeyThatHasFailedIsProbedHoweverLongTheOthersTake(t *testing.T) {
+	// The keys before the broken one keep the probe waiting for longer than it spends on keys without a failure.
+	const broken = "k38"
+	s := damagedStore{fake: newFake(), fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
+		number, _ := strconv.Atoi(in.Key[1:])
+		return !in.ReadOnly() && (number < 38 && since < 12*time.Second || in.Key == broken)
+	}}
+
+	_, r := runWithKeysOf(t, &s, s.Nodes(), "local", 3, shortKeyOps)
+	require.NotEqual(t, "valid", r.Verdict)
+	require.Contains(t, r.Reason, broken)
+}
+
 func TestAHealthyRunOnARealClockEndsSoonAfterItsSoak(t *testing.T) {
 	s := damagedStore{}
 	_, r := s.run(t, "local")

@@ -51,6 +51,8 @@ type Test struct {
 	StaleReads bool `json:"stale_reads,omitempty" part:"setting"`
 	// MajorityServes is set if the store promises to accept writes while a minority of its nodes is away.
 	MajorityServes bool `json:"majority_serves,omitempty" part:"setting"`
+	// Terms is ExclusiveTerms or SharedTerms if the store says whether two nodes may lead one term.
+	Terms string `json:"terms,omitempty" part:"setting"`
 	// StoreWideRevisions promises that each change of any register gets a higher revision than all before it.
 	StoreWideRevisions bool `json:"store_wide_revisions,omitempty" part:"setting"`
 	// DeleteRevisions is set if every delete that finds its key returns a revision.

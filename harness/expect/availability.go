@@ -107,7 +107,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 			" If the store must survive that, give the step an `expect` with `recovers-within`."
 	}
 
-	if stalled > time.Second {
+	if stalled > 2*time.Second {
 		overload := fmt.Sprintf("This machine was overloaded: Senkei itself stood still for %s. "+
 			"The figures on availability leave that time out.", formatTime(stalled))
 		if v.Status == checker.Valid {

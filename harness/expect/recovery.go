@@ -108,6 +108,17 @@ func (r runData) outageEnd(from time.Duration) time.Duration {
 		}
 	}
 
+	// A run goes on beyond its last period if a fault was late.
+	if n := len(r.periods); n > 0 && end == r.periods[n-1].To {
+		for _, ops := range r.keys {
+			for i := range ops {
+				if !ops[i].In.ReadOnly() {
+					end = max(end, ops[i].Start)
+				}
+			}
+		}
+	}
+
 	if write, served := r.firstWrite(from, end); served {
 		return write.End
 	}

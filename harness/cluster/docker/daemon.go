@@ -18,6 +18,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/harness/traits"
 )
 
 // This file checks whether Senkei can use the Docker daemon, and what for. Package dockerapi finds the daemon.
@@ -45,7 +46,8 @@ func checkSharesFiles(ctx context.Context, cli *client.Client) error {
 // A localDaemon is a daemon for which a path names the same file as for this process.
 type localDaemon struct {
 	socket     string
-	isRootless bool // if so, a user ID in a container is another one on this machine
+	rootDir    string // holds the volumes, and the containers' own files
+	isRootless bool   // if so, a user ID in a container is another one on this machine
 }
 
 // probeLocal returns nil unless the daemon can mount this machine's system folders. Unlike [checkSharesFiles], it works
@@ -73,7 +75,17 @@ func probeLocal(ctx context.Context, cli *client.Client) *localDaemon {
 	if slices.Contains(info.SecurityOptions, "name=userns") {
 		return nil
 	}
-	return &localDaemon{socket: strings.TrimPrefix(cli.DaemonHost(), "unix://"), isRootless: info.IsRootless()}
+	return &localDaemon{socket: strings.TrimPrefix(cli.DaemonHost(), "unix://"), rootDir: info.DockerRootDir, isRootless: info.IsRootless()}
+}
+
+var _ traits.DataKeeper = (*Cluster)(nil)
+
+// DataDir returns the daemon's folder, or "" if that is on another machine.
+func (*Cluster) DataDir() string {
+	if daemon, _ := findLocalDaemon(); daemon != nil {
+		return daemon.rootDir
+	}
+	return ""
 }
 
 var (

@@ -45,3 +45,23 @@ func TestOnlyALastingConflictIsASharedTerm(t *testing.T) {
 		require.Equal(t, c.isShared, found, c.name)
 	}
 }
+
+func TestASharedTermIsProofOnlyIfNoDesignExplainsIt(t *testing.T) {
+	for _, c := range []struct {
+		name, polls string
+		isProof     bool
+	}{
+		{"a follower usurps the term", "aa1 ba1 ca1, aa1 bb1 ca1, aa1 bb1 ca1, aa1 ba1 ca1", true},
+		{"both win one election", "aa1 bb1 ca1, aa1 bb1 ca1, ac2 bc2 cc2", true},
+		{"a takeover keeps the term", "aa1 ba1 ca1, aa1 bb1 cb1, aa1 bb1 cb1", false},
+		{"one claims after the other", "aa1 ba1, aa1 ba1, bb1, bb1", false},
+		{"the second may have led the skipped term", "aa1 ba1, aa1 bb1, aa1 bb1, ac3 bc3 cc3", false},
+		{"each leads a group of its own", "aa1 bb1 ca1 db1, aa1 bb1 ca1 db1", false},
+		{"only followers show it", "ab1 ba1, ab1 ba1, ab2 bb2", false},
+	} {
+		polls := parsePolls(c.polls)
+		shared, found := FindSharedTerm(polls, 2)
+		require.True(t, found, c.name)
+		require.Equal(t, c.isProof, shared.IsProof(polls, 2), c.name)
+	}
+}

@@ -198,7 +198,7 @@ func sample[T any](columns []T, n int) []T {
 func TestEveryPromiseHasAColumn(t *testing.T) {
 	require.Equal(t, isolation.Levels, levels)
 	names := []string{"fresh", "keeps-all", "per-key", "ordered", "any-time"} // the defaults
-	names = append(names, "majority")                                         // no promise about data
+	names = append(names, "majority", "exclusive", "shared")                  // no promise about data
 	for _, p := range promises {
 		names = append(names, p.name)
 	}

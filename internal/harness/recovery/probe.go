@@ -11,7 +11,7 @@ import (
 )
 
 // On a real clock, a probe begins the scripts of further old keys only for oldKeysTime. That bounds its cost to a
-// healthy run.
+// healthy run. It does not apply to the keys on which a failure is left.
 const oldKeysTime = 2 * time.Second
 
 // groupsMax bounds the groups of batches' keys that a probe reads.
@@ -37,6 +37,7 @@ type Probe struct {
 
 	waiting      []func() *script // the scripts of the workload's keys that have not begun
 	waitingUntil time.Duration    // when they are given up, on a real clock
+	suspects     int              // how many of them, from the first, are never given up
 	hasRead      map[string]bool  // the workload's keys whose scripts have had a success
 
 	updater       int // the position in Clients.Nodes of a node that has stored something
@@ -131,6 +132,9 @@ func (p *Probe) beginOldKeys(now time.Duration) {
 	slices.SortStableFunc(keys, func(x, y string) int { return rank(x) - rank(y) })
 
 	for i, key := range keys {
+		if len(b.keys[key].failures) > 0 {
+			p.suspects++
+		}
 		p.waiting = append(p.waiting, func() *script {
 			return &script{steps: b.oldKeySteps(key, nodes[i%len(nodes)]), oldKey: key, via: p.updater}
 		})
@@ -144,7 +148,7 @@ func (p *Probe) beginRereads(now time.Duration) {
 	if !p.hasStored || b.clients.SkipsRereads {
 		return
 	}
-	p.waitingUntil = now + oldKeysTime
+	p.waitingUntil, p.suspects = now+oldKeysTime, 0
 
 	for _, key := range slices.Backward(b.order) {
 		if p.hasRead[key] {
@@ -223,11 +227,11 @@ func (p *Probe) advance(now time.Duration) {
 	clients := p.baseline.clients
 	for {
 		// There are only as many scripts of old keys as clients, so that one that fails has the time for several tries.
-		hasTime := now < p.waitingUntil || clients.OnVirtualTime
+		hasTime := now < p.waitingUntil || clients.OnVirtualTime || p.suspects > 0
 		switch {
 		case hasTime && len(p.waiting) > 0 && p.countOldKeyScripts() < clients.Count:
 			p.begin(p.waiting[0]())
-			p.waiting = p.waiting[1:]
+			p.waiting, p.suspects = p.waiting[1:], max(0, p.suspects-1)
 		case len(p.scripts) == 0 && len(p.stages) > 0:
 			p.stages[0](now)
 			p.stages = p.stages[1:]

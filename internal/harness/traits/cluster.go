@@ -44,6 +44,12 @@ type LogTimer interface {
 	LogTimes(ctx context.Context, n history.NodeID, note func(size int64, at time.Time)) error
 }
 
+// DataKeeper is a cluster whose nodes keep data outside the temporary directory.
+type DataKeeper interface {
+	// DataDir returns a folder on the file system that holds that data, or "" if it is not on this machine.
+	DataDir() string
+}
+
 // ExitReporter is a cluster that knows whether a node has exited.
 type ExitReporter interface {
 	// Exited returns an error that describes the node's exit, or nil if it is running.

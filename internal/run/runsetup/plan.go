@@ -171,6 +171,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Crash = cmp.Or(t.Crash, d.Promise.Crash.String())
 		t.StaleReads = t.StaleReads || d.Promise.Reads.String() == "stale"
 		t.MajorityServes = t.MajorityServes || d.MajorityServes()
+		t.Terms = cmp.Or(t.Terms, d.Promise.Terms.String())
 		t.StoreWideRevisions = t.StoreWideRevisions || d.Promise.Revisions.String() == "store-wide"
 		t.DeleteRevisions = d.DeletesReturnRevisions()
 		t.AtomicWatches = t.AtomicWatches || d.Promise.Watches.String() == "atomic"

@@ -31,6 +31,7 @@ func (r *Recording) CheckPromise(ctx context.Context, sys systems.System) error 
 		{"consistency", "linearizable", was.Consistency, is.Consistency},
 		{"reads", "fresh", was.Reads, is.Reads},
 		{"crash", "keeps-all", was.Crash, is.Crash},
+		{"terms", "exclusive", was.Terms, is.Terms},
 		{"revisions", "store-wide", was.Revisions, is.Revisions},
 		{"watches", "atomic", was.Watches, is.Watches},
 		{"compaction", "on-request", was.Compaction, is.Compaction},
