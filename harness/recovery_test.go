@@ -31,6 +31,7 @@ type fragileStore struct {
 	readOnlyUntil time.Duration // from the first restart on
 	stuck         bool          // n2 finds no key
 	deadlocked    bool          // n2 answers no client, from the first restart on
+	neverServes   bool          // n1 answers no client
 	needsPeer     bool          // n2 exits at its start while n1 hangs
 	needsRole     bool          // n2 is held back for as long as n1 exits
 	killed        bool          // see cluster.ExitError
@@ -115,6 +116,7 @@ func (s *fragileStore) Invoke(p history.Process, n history.NodeID, in history.In
 		s.dead = true
 		s.refusal = context.DeadlineExceeded
 	}
+	s.dead = s.dead || s.neverServes && n == "n1"
 	if s.stuck && n == "n2" && in.ReadOnly() {
 		in.Key = "none"
 	}
@@ -226,8 +228,9 @@ func (*fragileStore) ExitAdvice() string { return "Pack the file." }
 
 func TestOnlyANodeThatMayLackAFileOfItsProgramGetsAdvice(t *testing.T) {
 	for store, want := range map[*fragileStore]bool{
-		{exitsAt: time.Second / 2}: true,
-		{exitsUntil: time.Hour}:    false,
+		{exitsAt: time.Second / 2, neverServes: true}: true,
+		{exitsAt: time.Second / 2}:                    false,
+		{exitsUntil: time.Hour}:                       false,
 	} {
 		dir, _, err := store.run(t, fragileTest, killFragile)
 		require.NoError(t, err)

@@ -143,12 +143,13 @@ func (r *run) noteExitAdvice() {
 		return
 	}
 
-	// If the store has served, and a node then cannot come back from a fault, its program is complete. All that differs
-	// from the first start is its data.
+	// The program of a node that has served is complete. So is that of a node that cannot come back from a fault while
+	// the store has served: all that differs from the first start is its data.
 	mayLackFile := func(exit cluster.ExitError) bool {
+		_, hasServed := r.successes.byNode[exit.Node]
 		_, isRestarting, _ := r.injector.Restarting(exit.Node)
-		hasServed := r.loop.Counts().OK > 0 && slices.Contains(r.clientNodes, exit.Node)
-		return !isRestarting || !hasServed
+		storeHasServed := r.loop.Counts().OK > 0 && slices.Contains(r.clientNodes, exit.Node)
+		return !hasServed && !(isRestarting && storeHasServed)
 	}
 	if !slices.ContainsFunc(r.outcome.notes, func(n note) bool { return slices.ContainsFunc(n.Exits, mayLackFile) }) {
 		return
