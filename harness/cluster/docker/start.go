@@ -184,7 +184,7 @@ func (c *Cluster) awaitReady(ctx context.Context, n *node) error {
 func (c *Cluster) exitError(ctx context.Context, n *node) error {
 	for _, p := range n.programs {
 		if s, err := c.state(ctx, p); err == nil && !s.Running {
-			log := live.FormatLogTail(c.lastLines(ctx, p, live.LogTailLines))
+			log := live.FormatExitTail(func(count int) string { return c.lastLines(ctx, p, count) })
 			return errmark.Mark(fmt.Errorf("%s exited with code %d; %s", p.name, s.ExitCode, log), cluster.ErrExited)
 		}
 	}

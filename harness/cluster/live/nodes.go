@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/logline"
+	"senkei/internal/harness/stacktrace"
 	"senkei/internal/harness/traits"
 )
 
@@ -113,13 +115,52 @@ func StartInOrder[N any](
 // LogTailLines is the number of log lines quoted in an error about one node.
 const LogTailLines = 20
 
+const (
+	logTailMargin = "\n  | "
+	logTailStart  = "its last log lines:" + logTailMargin
+)
+
 // FormatLogTail formats a log tail, which may be empty, for an error message. It marks each line as quoted, so that none
 // passes for a line of Senkei's, or for a command to a CI server.
 func FormatLogTail(lines string) string {
 	if strings.TrimSpace(lines) == "" {
 		return "it logged nothing"
 	}
-	return "its last log lines:\n  | " + strings.ReplaceAll(lines, "\n", "\n  | ")
+	return logTailStart + strings.ReplaceAll(lines, "\n", logTailMargin)
+}
+
+// FormatExitTail is [FormatLogTail] for a program that has exited. lastLines returns the end of its log. If a long stack
+// trace has pushed the line with which the program aborted out of the tail, that line comes first.
+func FormatExitTail(lastLines func(count int) string) string {
+	lines := strings.Split(lastLines(logline.TailLines), "\n")
+	tail := lines[max(0, len(lines)-LogTailLines):]
+
+	for i, line := range slices.Backward(lines) {
+		if !stacktrace.IsAbort(line) {
+			continue
+		}
+		if i < len(lines)-len(tail) {
+			tail = append([]string{line, "…"}, tail...)
+		}
+		break
+	}
+	return FormatLogTail(strings.Join(tail, "\n"))
+}
+
+// InOneLine shortens the first log tail in a message to the line that best explains an exit, and drops all that follows.
+func InOneLine(message string) string {
+	head, tail, hasTail := strings.Cut(message, logTailStart)
+	if !hasTail {
+		return message
+	}
+
+	lines := strings.Split(tail, logTailMargin)
+	lines[len(lines)-1], _, _ = strings.Cut(lines[len(lines)-1], "\n")
+	_, reason := logline.Fatal(lines)
+	if i := slices.IndexFunc(lines, stacktrace.IsAbort); i >= 0 {
+		reason = lines[i]
+	}
+	return head + "it logged: " + reason
 }
 
 // ExitLine returns the log line that best explains an exit: the last one, or the panic or exception just above it.

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"senkei/harness"
+	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -55,7 +56,7 @@ func (p *RunProgress) Show(s harness.Snapshot) {
 		}
 	}
 	for _, failure := range s.HealErrors[min(p.healErrors, len(s.HealErrors)):] {
-		p.PrintPermanent("  " + textfmt.Truncate(failure, SentenceRunes) + "; trying again")
+		p.PrintPermanent("  " + textfmt.Truncate(live.InOneLine(failure), SentenceRunes) + "; trying again")
 	}
 	p.healErrors = len(s.HealErrors)
 	if s.Awaits != "" && p.awaited != s.Phase {

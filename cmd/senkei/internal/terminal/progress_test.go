@@ -11,6 +11,7 @@ import (
 
 	"senkei/golden"
 	"senkei/harness"
+	"senkei/harness/cluster/live"
 	"senkei/harness/loop"
 	"senkei/history"
 )
@@ -109,4 +110,13 @@ func TestCheckProgressText(t *testing.T) {
 	} {
 		require.Equal(t, want, CheckProgressText(p, 10*time.Second))
 	}
+}
+
+func TestProgressQuotesThePanicOfANodeThatCannotRestart(t *testing.T) {
+	log := "starting\npanic: no snapshot\n" + strings.Repeat("Wraps: (2) attached stack trace\n", 2*live.LogTailLines) + "bye"
+	failure := "kill n1 was not healed: exited; " + live.FormatExitTail(func(int) string { return log })
+
+	var out bytes.Buffer
+	NewRunProgress(&out, time.Minute).Show(harness.Snapshot{Phase: "healing", HealErrors: []string{failure}})
+	require.Contains(t, out.String(), "  kill n1 was not healed: exited; it logged: panic: no snapshot; trying again\n")
 }
