@@ -90,7 +90,12 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 			unknown, unknown,
 		},
 		"a thread dies of a disk without a fault": {pythonThread("OSError: [Errno 5] Input/output error"), unknown, unknown},
-		"a Python child may have died":            {"ERROR:root:failed\n" + pythonTraceback("<module>", "RuntimeError: gap"), unknown, unknown},
+		"a request dies while others lose their clients": {
+			pythonRequest + "Traceback (most recent call last):\n" + pythonRequest + "Traceback (most recent call last):\n" +
+				"Exception occurred during processing of request fromKeyError: 7\n" + pythonRefused + "\n" +
+				pythonTraceback("process_request_thread", pythonRefused), unknown, unknown,
+		},
+		"a Python child may have died": {"ERROR:root:failed\n" + pythonTraceback("<module>", "RuntimeError: gap"), unknown, unknown},
 		"a task of a Python pool dies": {
 			strings.Replace(pythonTraceback("run", "kv.NotFound: k1"), "/srv/kv.py", "/lib/concurrent/futures/thread.py", 1),
 			unknown, unknown,

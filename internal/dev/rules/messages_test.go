@@ -47,6 +47,7 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
 	"internal/harness/stacktrace/cause.go":                    "the output of nodes and workload programs",
 	"internal/harness/stacktrace/scanner.go":                  "the output of nodes and workload programs",
+	"internal/harness/stacktrace/tracebacks.go":               "the output of nodes and workload programs",
 	"internal/virtual/world/log_watch.go: take":               "the log of a node",
 	"internal/base/gostack/gostack.go":                        "Go's tracebacks",
 	"internal/extras/why/stuck.go: describeWait":              "Go's tracebacks",

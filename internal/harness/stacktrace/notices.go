@@ -104,7 +104,7 @@ var notices = []notice{
 	{marker: newMarker(`^\S+:\d+:in [\x60'][^']*': (.*\([A-Z][\w:]*\))$`, ":in "), scope: Process, mayBeHandled: true},
 
 	// C and C++, and the interpreters that are written in them.
-	{marker: newMarker(`^terminate called (?:after throwing|without an active).*`, "terminate called "), scope: Process},
+	{marker: newMarker(`^terminate called (?:after throwing|without an active).*`, "terminate called "), scope: Process, isExact: true},
 	{marker: newMarker(`^libc\+\+abi\S*: (terminating.*)`, "libc++abi"), scope: Process},
 	{marker: newMarker(`==ERROR: (\w+Sanitizer: \S+)`, "Sanitizer: "), scope: Process},
 	{marker: newMarker(`^(?:Fatal Python error: .*|FATAL ERROR: .*out of memory)`, "Fatal Python", "FATAL ERROR: "), scope: Process},

@@ -77,6 +77,7 @@ func (s *Scanner) extend(r Report) bool {
 	// Node.js ends the report of an uncaught error with a blank line and its version. By itself, that is a banner.
 	followsGap := r.Number > s.previous.Number+1
 	if followsGap && nodeVersion.find(r.Line) != "" && nodeErrorEnd.MatchString(s.previous.Line) {
+		r.isExact = true
 		s.open = cmp.Or(s.open, &r)
 		s.open.Scope = Process
 		s.replaceOpen(nil)
@@ -112,8 +113,9 @@ func (s *Scanner) extend(r Report) bool {
 func (s *Scanner) begin(r Report) bool {
 	if key := abort.find(r.Line); key != "" {
 		r.key, r.Cause, r.Scope, r.IsAbort = key, causeOf(key), Process, true
+		r.isExact = r.Cause == Assertion       // its condition is in quotes
 		if strings.HasPrefix(key, "panic: ") { // Go has no assertions, so the word is the program's own
-			r.Cause = min(r.Cause, Bug)
+			r.Cause, r.isExact = min(r.Cause, Bug), false
 		}
 		s.replaceOpen(&r)
 		s.awaitsMessage = strings.HasPrefix(key, "thread '") && strings.HasSuffix(key, ":")

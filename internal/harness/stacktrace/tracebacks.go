@@ -30,7 +30,7 @@ var (
 
 	// pythonException finds the exception in the last line of a traceback. If threads print at once, it may follow the
 	// unfinished line of another.
-	pythonException = newMarker(`(?:^|[-)]|request from ?)((?:[\w.<>]+\.)?(?:_?[A-Z]\w*[a-z]\w*|timeout|error|gaierror)(?:: .*|:?$))`, "")
+	pythonException = newMarker(`(?:^ ?|[-)])((?:[\w.<>]+\.)?(?:_?[A-Z]\w*[a-z]\w*|timeout|error|gaierror)(?:: .*|:?$))`, "")
 )
 
 // tracebacks reads Python's tracebacks, which name their exception last.
@@ -62,6 +62,9 @@ func (t *tracebacks) scan(r Report) bool {
 	isNotice, isStart := pythonNotice.find(r.Line) != "", tracebackStart.find(r.Line) != ""
 	if isNotice || isStart {
 		t.begin(r, isNotice, isStart)
+		if _, rest, isRequest := strings.Cut(r.Line, "of request from"); isRequest { // it is printed in pieces
+			t.noteException(r, rest)
+		}
 		return true
 	}
 	if t.latest.Line == "" && len(t.notices) == 0 {
@@ -78,10 +81,7 @@ func (t *tracebacks) scan(r Report) bool {
 		t.noteFrame(line)
 		return true
 	}
-	if text := pythonException.find(line); text != "" && t.unfinished > 0 {
-		r.key, r.Cause = text, causeOf(text)
-		t.exceptions = append(t.exceptions, r)
-		t.unfinished--
+	if t.noteException(r, line) {
 		return true
 	}
 
@@ -114,6 +114,22 @@ func (t *tracebacks) begin(r Report, isNotice, isStart bool) {
 		t.unfinished++
 		t.latest, t.isChained, t.needsFrame = r, false, true
 	}
+}
+
+// noteException finishes a traceback if line, which is that of r without its margin, names an exception.
+func (t *tracebacks) noteException(r Report, line string) bool {
+	if t.unfinished == 0 {
+		return false
+	}
+	text := pythonException.find(line)
+	if text == "" {
+		return false
+	}
+
+	r.key, r.Cause = text, causeOf(text)
+	t.exceptions = append(t.exceptions, r)
+	t.unfinished--
+	return true
 }
 
 // noteFrame takes in an indented line of a traceback. A traceback begins with the frame that caught the exception. If that
