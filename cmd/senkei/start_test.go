@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -41,6 +42,18 @@ func TestAPartitionCutsNodesThatListenOnTheirOwnEntries(t *testing.T) {
 			require.Contains(t, s.read(s.latest(), "history.jsonl"), "502 Get", "n2 could not forward its requests")
 		})
 	}
+}
+
+func TestLocalNodesGetTheSameListOfPeersWithoutNetworkFaults(t *testing.T) {
+	s := newSimulator(t)
+	runListStore(s, 0, listStore+"liststore.yaml", "local", "- {at: 500ms, for: 200ms, fault: pause, targets: [n2]}", "--time=2s")
+
+	lists := map[string]bool{}
+	for _, n := range []string{"n1", "n2", "n3"} {
+		lists[regexp.MustCompile(`peers: .*`).FindString(s.read(s.latest(), "nodes/"+n+".log"))] = true
+	}
+	require.Len(t, lists, 1)
+	require.NotContains(t, lists, "")
 }
 
 func TestAPartitionCutsNodesThatFindEachOtherAtLocalhost(t *testing.T) {

@@ -3,8 +3,10 @@ package local
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/harness/traits"
 )
@@ -72,6 +74,19 @@ func (c *Cluster) exposedLinks() directConnections {
 		}
 	}
 	return exposed
+}
+
+// equalizePeerLists lets the nodes dial each other without the proxies, if one of them listens on its own entry. All
+// then get the same list of peers, as a store needs that hashes their addresses. No fault can hit their links.
+func equalizePeerLists(sys cluster.System, endpoints []cluster.Endpoint) {
+	listensOnOwnEntry := func(e cluster.Endpoint) bool { return len(sys.Launch(e).OwnEntries) > 0 }
+	if !slices.ContainsFunc(endpoints, listensOnOwnEntry) {
+		return
+	}
+
+	for i, e := range endpoints {
+		endpoints[i].Peers, endpoints[i].Direct = e.Direct, nil
+	}
 }
 
 var _ traits.PeerListReporter = (*Cluster)(nil)

@@ -21,6 +21,17 @@ type TimeoutExtender interface{ UseFullTimeout() }
 // PeerListReporter is a cluster whose nodes may have been given different addresses for the same node.
 type PeerListReporter interface{ PeerListsDiffer() bool }
 
+type withoutLinkFaultsKey struct{}
+
+// WithoutLinkFaults returns a context for the start of a cluster whose links will get no fault. It travels in the context
+// because it must pass through the wrappers of a runtime.
+func WithoutLinkFaults(ctx context.Context) context.Context {
+	return context.WithValue(ctx, withoutLinkFaultsKey{}, true)
+}
+
+// MayHaveLinkFaults reports false if ctx comes from [WithoutLinkFaults].
+func MayHaveLinkFaults(ctx context.Context) bool { return ctx.Value(withoutLinkFaultsKey{}) == nil }
+
 // StackReader is a cluster that can show its nodes' goroutines without disturbing them.
 type StackReader interface {
 	// Stacks returns a Go traceback for each running program of a node.

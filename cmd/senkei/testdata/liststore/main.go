@@ -100,6 +100,7 @@ func main() {
 	time.Sleep(*delay)
 	all := strings.Split(*peers, ",")
 	own := all[*id-1]
+	log.Print("peers: ", *peers)
 
 	var handler http.Handler
 	switch {
