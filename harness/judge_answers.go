@@ -10,6 +10,7 @@ import (
 	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/election"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/replicas"
 	"senkei/internal/harness/recovery"
@@ -86,7 +87,8 @@ func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *judge.History) (_ 
 
 // valueFreeViolations lists the kinds of violation that do not depend on what reads return.
 var valueFreeViolations = []checker.Kind{
-	recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine, sharedTerm, failedProgramCheck, replicas.Diverged,
+	recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine, election.SharedTermKind,
+	failedProgramCheck, replicas.Diverged,
 }
 
 // findQuotedValues reports whether the store has returned values, and each was a string that holds the JSON of a written

@@ -68,9 +68,6 @@ func leadershipPeriods(observations []expect.Observation) []report.Leadership {
 	return periods
 }
 
-// sharedTerm is the kind of the verdict on two leaders of one term.
-const sharedTerm checker.Kind = "shared-term"
-
 // The values of [Test.Terms].
 const (
 	// ExclusiveTerms promises that no two nodes lead one term, as in Raft.
@@ -109,7 +106,7 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 			return nil, nil
 		}
 
-		v := checker.Verdict{Kind: sharedTerm, Summary: checker.NothingProved, Reason: shared.String()}
+		v := checker.Verdict{Kind: election.SharedTermKind, Summary: checker.NothingProved, Reason: shared.String()}
 		switch fault := t.faultThatLosesVotes(applied, kinds, shared.Second.Told); {
 		case fault != "" && isReference:
 			v.Reason += fmt.Sprintf(" The %s fault may have made a node forget its vote. Repeat the run without it.", fault)
@@ -117,7 +114,7 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 			v.Reason += fmt.Sprintf(" The %s fault may have made a node forget its vote. Repeat the run without it, or add "+
 				"`terms: %s` to the description's promise if two nodes may lead one term.", fault, SharedTerms)
 		case isReference || t.Terms == ExclusiveTerms || shared.IsProof(polls, pollsMin):
-			v.Status, v.Summary = checker.Invalid, "a term had two leaders"
+			v = checker.Verdict{Status: checker.Invalid, Kind: v.Kind, Summary: "a term had two leaders", Reason: v.Reason}
 		default:
 			v.Reason += fmt.Sprintf(" In Raft, that is a bug in the election. Add `terms: %s` to the description's promise if "+
 				"it is one in this store too, or `terms: %s` if its terms lag or mean something else.", ExclusiveTerms, SharedTerms)

@@ -61,6 +61,16 @@ func (r runData) checkGaps(
 	return v, ok
 }
 
+// exitBetween returns a node that was down at some time in the interval because it had exited on its own.
+func (r runData) exitBetween(from, to time.Duration) (_ history.NodeID, found bool) {
+	for _, e := range r.evidence.Exits {
+		if e.IsOwn && e.From < to && e.To > from {
+			return e.Node, true
+		}
+	}
+	return "", false
+}
+
 // leaderBetween returns the node that led the highest term in the polls of the interval, or "".
 func (r runData) leaderBetween(from, to time.Duration) history.NodeID {
 	leader, _ := latestLeader(r.answersBetween(from, to))

@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -87,13 +88,19 @@ func (e Expectation) checkMissedDeadline(seen runData, window history.Span, from
 		return unknown("%s", excuse)
 	}
 
-	if failure.Demand == blame.Expectation {
-		return violated("a write was expected to succeed within %v of %s, when %s again; none did",
-			e.Within(), formatTime(from), seen.terms.condition)
+	// The faults left a majority, but the store may have given it up.
+	exit := ""
+	if n, found := seen.exitBetween(from, deadline); found {
+		exit = fmt.Sprintf("; %s had exited on its own", n)
 	}
-	v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s. "+
+
+	if failure.Demand == blame.Expectation {
+		return violated("a write was expected to succeed within %v of %s, when %s again; none did%s",
+			e.Within(), formatTime(from), seen.terms.condition, exit)
+	}
+	v := violated("After the fault '%s', no write succeeded for %v from %s on, although %s%s. "+
 		"The store promises `available: majority`, and that is its whole time to recover.",
-		window.Text, e.Within(), formatTime(from), seen.terms.condition)
+		window.Text, e.Within(), formatTime(from), seen.terms.condition, exit)
 	v.Summary = "a majority did not serve"
 	return v
 }

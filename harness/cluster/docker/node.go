@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
-	"strings"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/checker"
 	"senkei/history"
 )
 
@@ -18,6 +19,9 @@ type Poll struct {
 	Follows     history.NodeID // the other node that it names as the leader, if any
 	Term        uint64         // 0 if the store reports none
 }
+
+// SharedTermKind is the kind of the verdict on a [SharedTerm].
+const SharedTermKind checker.Kind = "shared-term"
 
 // SharedTerm is a term with two leaders, which Raft forbids (§5.2).
 type SharedTerm struct {

@@ -12,6 +12,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/diskloss"
+	"senkei/internal/check/election"
 	"senkei/internal/check/violation"
 )
 
@@ -68,7 +69,9 @@ func (f *Facts) Describe(r Run) {
 	f.say(f.describeOutage())
 	f.say(f.describePowerCuts(cuts, core)...)
 	f.say(f.describeResent())
-	f.say(f.describeSharedTerm(r.Polls))
+	if r.Verdict.Kind != election.SharedTermKind { // its reason has that sentence
+		f.say(f.describeSharedTerm(r.Polls))
+	}
 	deposed := r.describeDeposed(f.Witness)
 	for i := 0; i < len(f.Operations) && deposed == ""; i++ {
 		deposed = r.describeDeposed(&f.Operations[i].Op)
