@@ -11,6 +11,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/harness/assertions"
 	"senkei/internal/harness/nodelog"
+	"senkei/internal/harness/stacktrace"
 	"senkei/nemesis"
 )
 
@@ -101,7 +102,8 @@ func (r Recorded) checkLines(
 		case err != nil:
 			verdict = unproved("the log of %s was not read: %v", n, err)
 		case line != "" && excused[n]:
-			verdict = unproved("%s logged %s, but a fault that it need not survive may explain that", n, line)
+			verdict = unproved("%s logged %s, but a fault that it need not survive may explain that. "+
+				"If such lines are harmless, put %s in the description", n, line, r.allowForbiddenLines(forbidden, allowed))
 		case line != "":
 			return checker.Verdict{
 				Status: checker.Invalid, Kind: forbiddenLine, Summary: "a node logged a line that fails the run",
@@ -110,6 +112,23 @@ func (r Recorded) checkLines(
 		}
 	}
 	return verdict
+}
+
+// listedLinesMax bounds the forbidden lines of a node from which patterns are made.
+const listedLinesMax = 1000
+
+// allowForbiddenLines returns the line of the description that declares the nodes' forbidden lines harmless.
+func (r Recorded) allowForbiddenLines(forbidden, allowed nodelog.Patterns) string {
+	var doubts stacktrace.Doubts
+	for _, n := range r.Test.Nodes {
+		count := 0
+		nodelog.EachMatch(r.Dir.files(), n, forbidden, allowed, func(line string) bool {
+			doubts.Add(forbidden.Narrow(line))
+			count++
+			return count < listedLinesMax
+		})
+	}
+	return doubts.Allow(r.Test.Logs)
 }
 
 // excusedNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] may have

@@ -197,6 +197,20 @@ func TestAFaultExcusesOnlyTheErrorsThatItCauses(t *testing.T) {
 	}
 }
 
+func TestAForbiddenLineAfterAHarshFaultNamesTheLineThatAllowsIt(t *testing.T) {
+	const log = "12:00:01 FATAL: cannot sync page 7\n"
+	fault := nemesis.Disk{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}, Trouble: cluster.DiskFailing}
+	applied := nemesis.Schedule{{At: time.Second, For: time.Second, Fault: fault}}
+
+	test := Test{Logs: cluster.LogChecks{Fail: []string{"FATAL"}}}
+	v := judgeNodeLog(t, log, test, applied)
+	require.Equal(t, checker.Unknown, v.Status)
+	require.Contains(t, v.Reason, "`allow: ['(?:FATAL): cannot sync page']` under logs")
+
+	test.Logs.Allow = []string{"(?:FATAL): cannot sync page"}
+	require.Equal(t, checker.Valid, judgeNodeLog(t, log, test, applied).Status)
+}
+
 func TestAFaultExcusesNoEarlierError(t *testing.T) {
 	fault := nemesis.Disk{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}, Trouble: cluster.DiskFailing}
 	log := pythonThread("OSError: [Errno 5] Input/output error")

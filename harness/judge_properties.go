@@ -87,7 +87,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		{generalCheck, invariants},
 
-		// Unknown if a node's log cannot be read, or only an unconfirmed fault excuses its crash.
+		// Unknown if a node's log cannot be read or has a gap, or shows a death or a failed assertion that has two readings.
 		{watchCheck, noCrashes(kinds)},
 
 		// Unknown if a node exited on its own or did not come back in time, or its failure to start is in doubt.

@@ -5,6 +5,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 
 	"senkei/history"
 	"senkei/internal/base/logline"
@@ -34,6 +35,22 @@ func (p Patterns) Match(line string) bool {
 	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool {
 		return r.MatchString(line) || len(plain) < len(line) && r.MatchString(plain)
 	})
+}
+
+// plainWords matches the words that follow a match, up to the first number or other variable data.
+var plainWords = regexp.MustCompile(`^[A-Za-z :]{0,60}`)
+
+// Narrow returns a regular expression for a quoted line that one of the patterns matches: that pattern, followed by the
+// next words of the line. If the quotation has lost the match, it returns all patterns in one.
+func (p Patterns) Narrow(line string) string {
+	var all []string
+	for _, r := range p {
+		if match := r.FindStringIndex(line); match != nil {
+			return "(?:" + r.String() + ")" + strings.TrimRight(plainWords.FindString(line[match[1]:]), " :")
+		}
+		all = append(all, "(?:"+r.String()+")")
+	}
+	return strings.Join(all, "|")
 }
 
 // Find describes the first line of a node's log that matches a pattern in wanted and none in allowed. It returns "" if
