@@ -73,8 +73,8 @@ func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *judge.History) (_ 
 	}
 
 	text, _ := example.Text()
-	reason := fmt.Sprintf("the store returned each value as a quoted string, such as %s for %s. If it keeps its values as "+
-		"strings, add `as: text` to each rule that has a `value`, or let the client program parse them",
+	reason := fmt.Sprintf("the store returned each value as a quoted string, such as %s for %s (if it keeps its values as "+
+		"strings, add `as: text` to each rule that has a `value`, or let the client program parse them)",
 		textfmt.Truncate(string(example), 40), textfmt.Truncate(text, 40))
 	parts := []checker.Verdict{misunderstood(reason, "")}
 	for _, v := range run.Parts {

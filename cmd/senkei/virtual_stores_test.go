@@ -72,6 +72,7 @@ func TestAFailureWithLongValuesCounts(t *testing.T) {
 func TestALongValueThatComesBackUnreadableIsNoPass(t *testing.T) {
 	out := newSimulator(t).run(2, append(longSeed, "--set=defect=tear-long")...)
 	require.Contains(t, out, "no readable value")
+	require.Contains(t, out, "`as: text-or-any`")
 	require.NotContains(t, out, longValuesLeftOut)
 }
 

@@ -88,7 +88,7 @@ func (c NoIdleNode) Scan(keys iter.Seq2[string, []history.Op], faults []history.
 			remedy := cmp.Or(c.Remedies[n], "class its answer `is: not-leader`, or give it a role that serves no clients")
 			return checker.Verdict{
 				Property: c.Name(), Summary: checker.NothingProved,
-				Reason: fmt.Sprintf("%s never served a request, although %s. If %[1]s serves nothing by design, %[3]s. "+
+				Reason: fmt.Sprintf("%s never served a request, although %s (if %[1]s serves nothing by design, %[3]s). "+
 					"It failed %s without any fault on it; %s",
 					n, contrast, remedy, textfmt.Count(s.failures, "request"), checker.Cause(s.lastFailure)),
 			}
@@ -155,7 +155,7 @@ func (c NoIdleNode) count(
 
 	for _, n := range c.Nodes {
 		if nodes[n].reads.takesTurns() || nodes[n].updates.takesTurns() {
-			return "followers do: " + string(n) + " and another node served the same keys side by side"
+			return string(n) + " and another node served the same keys side by side"
 		}
 	}
 	return contrast

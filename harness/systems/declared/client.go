@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -463,11 +462,7 @@ func (r *Rule) output(a response, in history.Input) (history.Output, error) {
 
 // classed returns the error for an answer that r calls no success. It keeps the store's words apart from the rule's.
 func (r *Rule) classed(a response) error {
-	answer := `"` + truncate(strings.TrimSpace(cmp.Or(a.serverError, a.text))) + `"`
-	if a.status != 0 {
-		answer = strings.TrimSuffix(fmt.Sprint(a.status, " ", answer), ` ""`)
-	}
-	return exchange.Classed{Answer: answer, Rule: r.Is.whereInDescription(), Is: r.Is.text}
+	return exchange.Classed{Answer: quoteAnswer(a), Rule: r.Is.whereInDescription(), Is: r.Is.text}
 }
 
 // extractResult copies the value and the revision from the response to out, if the rule gives paths for them. If such a

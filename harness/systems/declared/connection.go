@@ -69,6 +69,16 @@ func summarize(a response) string {
 	return message
 }
 
+// quoteAnswer is like summarize, but puts the store's words in quotes, so that Senkei's can follow. It escapes nothing,
+// because masking would then miss a secret.
+func quoteAnswer(a response) string {
+	quoted := `"` + truncate(strings.TrimSpace(cmp.Or(a.serverError, a.text))) + `"`
+	if a.status == 0 {
+		return quoted
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%d %s", a.status, quoted), ` ""`)
+}
+
 // truncate shortens a long string, so that a message can quote it.
 func truncate(message string) string {
 	const most = 200

@@ -11,7 +11,9 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/errmark"
 	"senkei/internal/base/grpc"
+	"senkei/internal/base/textfmt"
 )
 
 // This file tells apart two reasons why an operation's outcome is unknown: the store was unavailable, or it sent
@@ -115,12 +117,12 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 		return err
 	}
 
-	advice := why.advice
-	if why.accepted != nil {
-		advice = s.d.adviseOnUnreadable(*why.accepted, f)
-	}
-	if advice != "" {
-		err = fmt.Errorf("%w (%s)", err, advice)
+	if m := why.accepted; m != nil {
+		// A summary may keep only the first sentence, so that has the answer and the remedies.
+		err = errmark.Mark(fmt.Errorf("%s, which %s accepts (%s). %s", quoteAnswer(m.answer), m.rule.Is.whereInDescription(),
+			s.d.adviseOnUnreadable(*m, f), textfmt.Capitalize(why.why)), err)
+	} else if why.advice != "" {
+		err = fmt.Errorf("%w (%s)", err, why.advice)
 	}
 	return mayServeError{err}
 }

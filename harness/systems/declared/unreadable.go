@@ -53,8 +53,7 @@ func (a response) mayBeCutOff() bool {
 // adviseOnUnreadable returns the lines that settle the answer to an operation of type f.
 func (d *Description) adviseOnUnreadable(m acceptedAnswer, f history.Func) string {
 	conditions := append(statusCondition(m.answer), d.conditionOnContent(m))
-	advice := fmt.Sprintf("%s accepts this answer. If it holds no value, put {%s, is: info} before that rule",
-		m.rule.Is.whereInDescription(), strings.Join(conditions, ", "))
+	advice := fmt.Sprintf("if it is a message, put {%s, is: info} before that rule", strings.Join(conditions, ", "))
 
 	// A corrupt transaction does not say which of its reads is wrong.
 	_, acceptsAny := m.rule.encoding()
@@ -66,7 +65,7 @@ func (d *Description) adviseOnUnreadable(m acceptedAnswer, f history.Func) strin
 	if encoding := m.rule.As.text; encoding != "" && encoding != "json" {
 		as = encoding + orAny
 	}
-	return fmt.Sprintf("%s. If the value is corrupt, give that rule `as: %s`", advice, as)
+	return fmt.Sprintf("%s, and if it is a corrupt value, give that rule `as: %s`", advice, as)
 }
 
 // conditionOnContent returns a condition that fits the answer, but no answer with a sound value.
@@ -86,7 +85,7 @@ func (d *Description) conditionOnContent(m acceptedAnswer) string {
 // quotedPattern returns, as YAML, a short regular expression for the answers that begin with text. If isWhole is set, and the
 // text is short, they must also end there. The result has no run of spaces, which a message might fold.
 func (d *Description) quotedPattern(text string, isWhole bool) string {
-	const bytesMax = 100
+	const bytesMax = 60
 
 	// Masking would miss a secret that is escaped, so the pattern ends before any.
 	text = trimNewline(text)

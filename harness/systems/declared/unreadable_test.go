@@ -17,7 +17,7 @@ import (
 var readOfK = history.Input{F: history.Read, Key: "k"}
 
 func TestEachLineForAnUnreadableValueSettlesIt(t *testing.T) {
-	advice := regexp.MustCompile("line 7 of the description accepts .* put (\\{.*\\}) before that rule.* `(as: .*)`")
+	advice := regexp.MustCompile("line 7 of the description accepts .* put (\\{.*\\}) before that rule.*? `(as: .*?)`")
 	for _, c := range []struct{ path, encoding, sound, odd string }{
 		{"value: .", "", "5", ""},
 		{"value: .", "", "5", "it's  \x00\xff busy"},

@@ -48,6 +48,6 @@ func (e *Evidence) Unreadable() string {
 	if all.count == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s had no readable value, and may hide corrupt data; %s",
+	return fmt.Sprintf("%s had no readable value; %s",
 		textfmt.Count(all.count, "answer"), checker.Cause(all.first))
 }
