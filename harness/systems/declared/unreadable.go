@@ -121,5 +121,5 @@ func (r *Rule) encoding() (name string, acceptsAny bool) {
 
 // corruptValue returns the value that stands for corrupt content: a string, which the checker will find that nobody wrote.
 func corruptValue(content any) history.Value {
-	return history.Text("corrupt: " + truncate(formatValue(content)))
+	return history.Text("corrupt: " + strings.ToValidUTF8(truncate(formatValue(content)), "\uFFFD"))
 }
