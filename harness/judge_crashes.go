@@ -213,6 +213,8 @@ func (d *logDoubts) describe(checks cluster.LogChecks) string {
 	switch e := d.first; {
 	case e.IsGap:
 		text = fmt.Sprintf("a part of the log of %s was not searched, and may have shown a crash: see %s.", e.Node, e)
+	case e.IsCrash():
+		text = fmt.Sprintf("%s crashed: it logged %s.", e.Node, e)
 	case e.Died():
 		text = fmt.Sprintf("a thread or a process of %s died: it logged %s.", e.Node, e)
 	case e.Cause == stacktrace.Assertion:
