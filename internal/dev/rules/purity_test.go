@@ -17,7 +17,7 @@ import (
 // except each other, so everything that they call is pure too. Packages whose names end in "test" are exempt.
 var pure = []string{
 	// base
-	"internal/base/cmdline", "internal/base/errmark", "internal/base/textfmt",
+	"internal/base/cmdline", "internal/base/errmark", "internal/base/exchange", "internal/base/textfmt",
 	"internal/base/yamlread", "harness/schema", "harness/spelling",
 
 	// history
