@@ -118,8 +118,10 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 	}
 
 	if m := why.accepted; m != nil {
-		// A summary may keep only the first sentence, so that has the answer and the remedies.
-		err = errmark.Mark(fmt.Errorf("%s, which %s accepts (%s). %s", quoteAnswer(m.answer), m.rule.Is.whereInDescription(),
+		// A summary may keep only one short sentence, so the first has both the answer's beginning and the remedies.
+		brief := m.answer
+		brief.text = textfmt.Truncate(s.d.redact(brief.text), 60)
+		err = errmark.Mark(fmt.Errorf("%s, which %s accepts (%s). %s", quoteAnswer(brief), m.rule.Is.whereInDescription(),
 			s.d.adviseOnUnreadable(*m, f), textfmt.Capitalize(why.why)), err)
 	} else if why.advice != "" {
 		err = fmt.Errorf("%w (%s)", err, why.advice)

@@ -85,7 +85,7 @@ func (d *Description) conditionOnContent(m acceptedAnswer) string {
 // quotedPattern returns, as YAML, a short regular expression for the answers that begin with text. If isWhole is set, and the
 // text is short, they must also end there. The result has no run of spaces, which a message might fold.
 func (d *Description) quotedPattern(text string, isWhole bool) string {
-	const bytesMax = 60
+	const bytesMax = 40
 
 	// Masking would miss a secret that is escaped, so the pattern ends before any.
 	text = trimNewline(text)
