@@ -25,8 +25,8 @@ type quorumStore struct {
 	*fake
 	needsAll      bool              // it changes nothing while a node is down, but still answers requests that change nothing
 	hangs         bool              // it leaves a write unanswered instead of refusing it
-	losesANode    bool              // once, a follower exits during the election
-	exit          cluster.ExitError // how it does so
+	exits         int               // so many followers exit once, during the election
+	exit          cluster.ExitError // how they do so
 	blindTime     time.Duration     // for how long it overlooks a kill, and goes on as before
 	killedAt      time.Duration
 	startTime     time.Duration // for how long a restarted node answers nothing
@@ -74,9 +74,10 @@ func (s *quorumStore) Kill(ctx context.Context, nodes ...history.NodeID) error {
 }
 
 func (s *quorumStore) Await(ctx context.Context, until time.Duration) (cluster.Completion, bool) {
-	if s.losesANode && s.hasLostLeader && s.now >= s.killedAt+electionTime/2 {
+	if s.exits > 0 && s.hasLostLeader && s.now >= s.killedAt+electionTime/2 {
 		s.exit.Node = s.upNodes()[0]
-		s.down[s.exit.Node], s.losesANode, s.closing = true, false, s.exit
+		s.down[s.exit.Node], s.closing = true, errors.Join(s.closing, s.exit)
+		s.exits--
 	}
 	return s.fake.Await(ctx, until)
 }
@@ -216,15 +217,15 @@ func TestAStoreWithoutThePromiseMayNeedEveryNode(t *testing.T) {
 	}
 }
 
-func TestOnlyAnExitThatTheMachineCausedExcusesAMajority(t *testing.T) {
+func TestAMajorityThatGivesUpIsExcusedOnlyByTheMachine(t *testing.T) {
 	promised := Test{MajorityServes: true, Rate: 30}
 
 	for _, exit := range []cluster.ExitError{{Text: "was killed", Killed: true}, {Text: "fatal error: out of memory"}} {
-		r := playMajority(t, quorumStore{losesANode: true, exit: exit}, promised)
+		r := playMajority(t, quorumStore{exits: 2, exit: exit}, promised)
 		require.Equal(t, "unknown", r.Verdict, r.Reason)
 	}
 
-	requireUnserved(t, playMajority(t, quorumStore{losesANode: true, exit: cluster.ExitError{Text: "found no leader"}}, promised))
+	requireUnserved(t, playMajority(t, quorumStore{exits: 2, exit: cluster.ExitError{Text: "found no leader"}}, promised))
 	requireUnserved(t, playMajority(t, quorumStore{needsAll: true, startTime: 4 * time.Second}, promised))
 }
 

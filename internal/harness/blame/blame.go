@@ -71,8 +71,8 @@ var excuses = []struct {
 }{
 	// The faults were not as scheduled: one was unconfirmed, unhealed or late, and the store has not served since.
 	{duringFaults, Run.deviation},
-	// The machine ended a node, either during the time in question, or so that no healthy majority was left. Or a node had
-	// exited on its own before a fault, which then took the majority away.
+	// The machine ended a node, either during the time in question, or so that no healthy majority was left. Or that
+	// majority was lost to the exit of a single node, or to a fault that began when nodes had exited already.
 	{duringFaults | Election, Run.exit},
 
 	// The store may have accepted a write whose answer Senkei did not understand.

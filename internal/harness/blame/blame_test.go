@@ -81,10 +81,19 @@ func TestADeathExcusesOnlyTheOutageThatItMayHaveCaused(t *testing.T) {
 	}
 }
 
-func TestANodesOwnExitExcusesOnlyALaterFault(t *testing.T) {
+func TestTheOwnExitOfOneNodeExcusesOnlyALostMajority(t *testing.T) {
+	for _, keptMajority := range []bool{false, true} {
+		r := runOf(refused(history.Write, "n2", 28*s))
+		r.Exits = []Exit{{Node: "n3", From: 21 * s, To: 40 * s, IsOwn: true}}
+		r.KeptMajority = func(time.Duration, time.Duration) bool { return keptMajority }
+		assert.Equal(t, keptMajority, r.Excuse(outage(Majority)) == "")
+	}
+}
+
+func TestTheOwnExitsOfSeveralNodesExcuseOnlyALaterFault(t *testing.T) {
 	for from, isExcused := range map[time.Duration]bool{5 * s: true, 21 * s: false} {
 		r := runOf(refused(history.Write, "n2", 28*s))
-		r.Exits = []Exit{{Node: "n3", From: from, To: 40 * s, IsOwn: true}}
+		r.Exits = []Exit{{Node: "n3", From: from, To: 40 * s, IsOwn: true}, {Node: "n2", From: 22 * s, To: 40 * s, IsOwn: true}}
 		r.KeptMajority = func(time.Duration, time.Duration) bool { return false }
 
 		for _, demand := range []Demand{Expectation, Election, Majority} {

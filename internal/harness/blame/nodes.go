@@ -29,7 +29,7 @@ type Death struct {
 type Exit struct {
 	Node     history.NodeID
 	From, To time.Duration
-	// IsOwn is set if the node chose to exit, and neither the machine nor a fault explains that.
+	// IsOwn is set if the node exited with a status of its own, and neither the machine nor a fault explains that.
 	IsOwn bool
 }
 
@@ -51,9 +51,20 @@ func (r Run) exit(f Failure) string {
 			return fmt.Sprintf("%s, but %s had exited, and the store need not be the cause", unserved, e.Node)
 		case lostMajority && r.beganFaultAfter(e, f):
 			return fmt.Sprintf("%s, but %s had exited before the fault, which so left no majority", unserved, e.Node)
+		case lostMajority && r.isOnlyExit(e, f):
+			return fmt.Sprintf("%s, but %s had exited, which left no majority; if that exit is a bug, list its last line under "+
+				"`logs.fail`", unserved, e.Node)
 		}
 	}
 	return ""
+}
+
+// isOnlyExit reports whether no other node had exited during f. Anything may stop a single node, and a program that is asked
+// to stop picks its own status. Several nodes that give up under one fault are the store's doing.
+func (r Run) isOnlyExit(e Exit, f Failure) bool {
+	return !slices.ContainsFunc(r.Exits, func(other Exit) bool {
+		return other.Node != e.Node && other.From < f.To && other.To > f.From
+	})
 }
 
 // beganFaultAfter reports whether a fault that was in force during f may have begun after the exit. Senkei has then taken

@@ -117,7 +117,11 @@ func (n *node) watch(p *program, process *world.Process) {
 	<-process.Done()
 	if p.current == process && !p.stopping && !n.mayExit {
 		clause, line := logline.QuoteFatal(n.lastLines)
-		n.crashes = append(n.crashes, cluster.ExitError{Text: p.exitStatus("exited on its own") + "; " + clause, Line: line})
+		exit, hasFailed := errors.AsType[*world.ExitError](process.Err())
+		n.crashes = append(n.crashes, cluster.ExitError{
+			Text: p.exitStatus("exited on its own") + "; " + clause, Line: line,
+			Killed: hasFailed && (exit.Signal == unix.SIGKILL || exit.Signal == unix.SIGTERM),
+		})
 	}
 }
 
