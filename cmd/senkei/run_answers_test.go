@@ -181,6 +181,8 @@ func TestAnswersWithTwoReadingsAreUnknownUntilALineSettlesThem(t *testing.T) {
 		"one read is corrupt":        {answerIf(200, "\x00\xff7", isOneRead), unknown, namedField, invalid},
 		"one read is ambiguous JSON": {answerIf(200, "\"\xff\"", isOneRead), unknown, namedField, invalid},
 		"one read may be an error":   {answerIf(200, `{"error": "busy"}`, isOneRead), unknown, namedRule, valid},
+		"one success fits no rule":   {answerIf(203, "7?", isOneRead), unknown, `end the answers with (\{.*?is: info\})`, valid},
+		"one error fits no rule":     {quirk: answerIf(429, "slow down", isOneRead), want: valid},
 		"each value is quoted":       {quotes(1 << 30), unknown, namedField, valid},
 		"quoted values are stale":    {quotes(3), unknown, namedField, invalid},
 		"only one value is quoted":   {quirk: answerIf(200, `"1"`, isOneRead), want: invalid},

@@ -27,8 +27,8 @@ type unclearError struct {
 	isServerError bool   // the server itself marks the answer as an error
 	isOutage      bool   // the status says that the store is unavailable, whatever the request was
 
-	unreadable history.ErrorKind // 0 unless the answer counts as a result; see unreadable.go
-	accepted   *acceptedAnswer   // set with unreadable, except for a client program
+	unreadable history.ErrorKind // 0 unless the answer may be a result; see unreadable.go
+	accepted   *acceptedAnswer   // set with unreadable, if a rule has accepted the answer
 }
 
 func (u *unclearError) Error() string { return u.why + ": " + u.answer }
@@ -58,6 +58,12 @@ func (a response) isServerFailure() bool {
 	return a.status >= http.StatusInternalServerError || a.isOutage() || a.unsent
 }
 
+// isSuccess reports whether the protocol marks the answer as a success.
+func (a response) isSuccess() bool {
+	isHTTPSuccess := http.StatusOK <= a.status && a.status < http.StatusMultipleChoices
+	return isHTTPSuccess || a.status == 0 && a.serverError == "" && !a.unsent
+}
+
 // isNotFound reports whether the status says that the key does not exist, or no longer does.
 func (a response) isNotFound() bool {
 	return a.status == http.StatusNotFound || a.status == http.StatusGone || a.code == "NOT_FOUND"
@@ -78,6 +84,11 @@ func noRuleError(a response, f history.Func) error {
 	}
 	err.advice = fmt.Sprintf("if it %s, end the answers with {%s}", meaning,
 		strings.Join(append(conditions, "is: "+is), ", "))
+
+	// The store says that this answer holds a result. A corrupt value may be why it fits no rule.
+	if f.Tells() && a.isSuccess() {
+		err.unreadable = a.unreadableKind()
+	}
 	return err
 }
 

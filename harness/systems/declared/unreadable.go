@@ -33,11 +33,16 @@ func (m acceptedAnswer) markUnreadable(err error) error {
 		return err
 	}
 
-	unclear.unreadable, unclear.accepted = history.ValueUnreadable, &m
-	if m.answer.mayBeCutOff() {
-		unclear.unreadable = history.ValueIncomplete
-	}
+	unclear.unreadable, unclear.accepted = m.answer.unreadableKind(), &m
 	return err
+}
+
+// unreadableKind returns the kind of error for an answer whose value cannot be read.
+func (a response) unreadableKind() history.ErrorKind {
+	if a.mayBeCutOff() {
+		return history.ValueIncomplete
+	}
+	return history.ValueUnreadable
 }
 
 // mayBeCutOff reports whether a may be only the beginning of what the store meant to send. If nothing but the end of the

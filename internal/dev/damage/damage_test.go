@@ -47,6 +47,7 @@ var promises = map[string]harness.Test{
 	"crash-stop":         {Crash: harness.CrashStop},
 	"store-wide":         {StoreWideRevisions: true},
 	"atomic":             {AtomicWatches: true},
+	"shared":             {Terms: harness.SharedTerms},
 	"on-request":         {CompactsOnRequest: true},
 }
 

@@ -59,8 +59,7 @@ func (t *Tally) Checks() cluster.ProgramChecks {
 
 	checks := cluster.ProgramChecks{Failure: t.failure, Doubt: t.doubt}
 	if t.errors.Count > 0 && t.doubt == "" {
-		checks.Doubt = fmt.Sprintf("the workload program %s, so some of its checks may have failed or not run. "+
-			"If that is harmless, put %s in the description", t.firstError, t.errors.Allow(t.Logs))
+		checks.Doubt = fmt.Sprintf("%s. If that is harmless, put %s in the description", t.firstError, t.errors.Allow(t.Logs))
 	}
 
 	for _, message := range slices.Sorted(maps.Keys(t.held)) {
@@ -288,6 +287,8 @@ func (r *Reporter) fail(check cluster.FailedCheck) {
 //
 // The exit status of a workload program does not show that one of its threads, tasks or children has died, but their
 // checks have not run. Neither has a check that a programming error has interrupted, even if the program caught that.
+//
+// A client program has no checks to miss. But if it dies of a programming error, a corrupt answer may be the cause.
 func (r *Reporter) takeError(report stacktrace.Report) {
 	isProgrammingError := report.Cause == stacktrace.Bug || report.Cause == stacktrace.Assertion
 	if report.Scope == stacktrace.Handled && !isProgrammingError {
@@ -296,7 +297,8 @@ func (r *Reporter) takeError(report stacktrace.Report) {
 	r.isCrashing = r.isCrashing || report.Scope != stacktrace.Handled
 
 	t := r.tally
-	if r.isClient || report.IsListed(t.IsAllowed) {
+	isHarmless := r.isClient && !(isProgrammingError && report.Died())
+	if isHarmless || report.IsListed(t.IsAllowed) {
 		return
 	}
 	t.errors.Add(report.Pattern(t.Mask))
@@ -305,15 +307,17 @@ func (r *Reporter) takeError(report stacktrace.Report) {
 	}
 
 	line := textfmt.Quote(textfmt.Truncate(t.Mask(strings.TrimSpace(report.Line)), messageRunes))
+	const consequence = " (see workload.log), so some of its checks may have failed or not run"
 	switch {
+	case r.isClient:
+		t.firstError = "a client program crashed with " + line + " (see clients.log), perhaps at a corrupt answer"
 	case report.Died():
-		t.firstError = "had a thread, task or child that crashed with " + line
+		t.firstError = "the workload program had a thread, task or child that crashed with " + line + consequence
 	case isProgrammingError:
-		t.firstError = "printed the error " + line
+		t.firstError = "the workload program printed the error " + line + consequence
 	default:
-		t.firstError = "printed " + line + " as it would for a task or a child that died"
+		t.firstError = "the workload program printed " + line + " as it would for a task or a child that died" + consequence
 	}
-	t.firstError += " (see workload.log)"
 }
 
 func (r *Reporter) noteDoubt(predicate string) {
