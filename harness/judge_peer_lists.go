@@ -3,17 +3,19 @@ package harness
 import (
 	"context"
 	"slices"
+	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/internal/harness/assertions"
+	"senkei/internal/harness/recovery"
 	"senkei/internal/harness/traits"
-	"senkei/nemesis"
 )
 
 // startContext tells the runtime if no planned fault hits a link. It then needs no proxies, and can give all nodes the
 // same list of peers. Each fault of a link needs the test that confirms it.
-func startContext(ctx context.Context, planned nemesis.Schedule) context.Context {
-	if slices.Contains(planned.Needs(), cluster.CanTestLinks) {
+func startContext(ctx context.Context, p Parts) context.Context {
+	if p.Proxies || slices.Contains(p.Schedule.Needs(), cluster.CanTestLinks) {
 		return ctx
 	}
 	return traits.WithoutLinkFaults(ctx)
@@ -25,10 +27,58 @@ func peerListsDiffer(c cluster.Cluster) bool {
 	return err == nil && lists.PeerListsDiffer()
 }
 
-// peerListHint returns a note that advises confirming a violation on another runtime, or nothing. A correct store may
-// fail if its nodes disagree on each other's addresses, for example if it hashes them to place its keys.
+// PeerListTrial is the result of the control runs that follow a violation among nodes with different lists of peers. A
+// correct store may fail with such lists, for example if it hashes the addresses to place its keys.
+type PeerListTrial string
+
+// The results of a trial. They are stored in test.json.
+const (
+	PeerListsUntried PeerListTrial = ""        // there was no control run, or it was undecided
+	PeerListsBlamed  PeerListTrial = "blamed"  // without faults, the store fails with different lists, and passes with one
+	PeerListsCleared PeerListTrial = "cleared" // without faults, it passes with different lists, or fails with one too
+)
+
+// nodeFailures lists the kinds of violation that a node commits on its own, whatever it knows of its peers.
+var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine, assertions.Failed}
+
+// MayStemFromPeerLists reports whether the verdict on a run has a violation that different lists of peers could explain.
+func MayStemFromPeerLists(run checker.Verdict) bool {
+	return slices.ContainsFunc(run.Parts, isClusterViolation)
+}
+
+func isClusterViolation(v checker.Verdict) bool {
+	return v.Status == checker.Invalid && !slices.Contains(nodeFailures, v.Kind)
+}
+
+// IsViolatedBefore reports whether v, or a part of it, blames an operation that ended before the given time.
+func IsViolatedBefore(v checker.Verdict, at time.Duration) bool {
+	if v.Status != checker.Invalid {
+		return false
+	}
+	if core := checker.CoreOf(v.Evidence); core != nil && core.Culprit.End < at {
+		return true
+	}
+	return slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return IsViolatedBefore(part, at) })
+}
+
+// excusePeerLists returns the verdict on a run whose trial has blamed the lists of peers. The store may have a bug as
+// well, so the run is unknown, unless a node has failed.
+func (t Test) excusePeerLists(run checker.Verdict) (_ checker.Verdict, isExcused bool) {
+	if t.PeerListTrial != PeerListsBlamed || !MayStemFromPeerLists(run) {
+		return run, false
+	}
+
+	unknown := unproved("the store failed with the different lists of peers that network faults need on local processes, " +
+		"but passed with one list (use `--runtime docker`, or no network faults, as with `--nemesis kill,pause`)")
+	unknown.Property = "lists of peers"
+	others := slices.DeleteFunc(slices.Clone(run.Parts), isClusterViolation)
+	return checker.Merge(run.Property, append([]checker.Verdict{unknown}, others...)...), true
+}
+
+// peerListHint returns a note that advises confirming a violation on another runtime, unless a trial has made that
+// needless.
 func (t Test) peerListHint(v checker.Verdict) []string {
-	if !t.PeerListsDiffer || v.Status != checker.Invalid {
+	if !t.PeerListsDiffer || t.PeerListTrial != PeerListsUntried || v.Status != checker.Invalid {
 		return nil
 	}
 	return []string{"Each node listened on its own entry in the list of peers, where the others had the address of its " +

@@ -36,8 +36,8 @@ import (
 //     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
 //  7. An answer that counts as a result had no readable value (addAnswerCheck).
 //
-// One history that is not linearizable leaves the run unknown too: that of a store which quotes each value
-// (excuseQuotedValues).
+// Two histories that are not linearizable leave the run unknown too: that of a store which quotes each value
+// (excuseQuotedValues), and that of one which fails only with different lists of peers (excusePeerLists).
 
 // verdicts holds the verdicts of a run's checks.
 type verdicts struct {
@@ -88,8 +88,10 @@ func (j *runJudge) check(
 	}
 	run, strict, err = checkPromise(ctx, r, store, lim)
 
-	if excused, isExcused := j.excuseQuotedValues(run, h); isExcused {
-		run, j.result.BrokenKeys, j.result.Porcupine, r.Consistency = excused, nil, nil, nil
+	run, isQuoted := j.excuseQuotedValues(run, h)
+	run, isDueToLists := t.excusePeerLists(run)
+	if isQuoted || isDueToLists {
+		j.result.BrokenKeys, j.result.Porcupine, r.Consistency = nil, nil, nil
 	}
 	return run, strict, err
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
@@ -36,11 +35,4 @@ func TestANodeThatIsHeldBackCanCompleteAnOutage(t *testing.T) {
 	held := []cluster.HeldStart{{Node: "n1", From: time.Second, To: 5 * time.Second}}
 	require.Equal(t, []Outage{{From: Duration(3 * time.Second), To: Duration(4 * time.Second)}},
 		findOutages(withHeldStarts(applied, held), roles))
-}
-
-func TestAViolationAmongNodesWithDifferentPeerListsComesWithAWarning(t *testing.T) {
-	invalid := checker.Verdict{Status: checker.Invalid}
-	require.NotEmpty(t, Test{PeerListsDiffer: true}.peerListHint(invalid))
-	require.Empty(t, Test{PeerListsDiffer: true}.peerListHint(checker.Verdict{Status: checker.Valid}))
-	require.Empty(t, Test{}.peerListHint(invalid))
 }

@@ -213,6 +213,8 @@ type Test struct {
 	HeldStarts []cluster.HeldStart `json:"held_starts,omitempty" part:"outcome"`
 	// PeerListsDiffer is set if each node knew itself by another address than its peers did.
 	PeerListsDiffer bool `json:"peer_lists_differ,omitempty" part:"outcome"`
+	// PeerListTrial says whether control runs have traced a violation to those addresses.
+	PeerListTrial PeerListTrial `json:"peer_list_trial,omitempty" part:"outcome"`
 	// GivenFiles lists the files in the nodes' data directories that Senkei wrote before the first start.
 	GivenFiles []string `json:"given_files,omitempty" part:"outcome"`
 	// Exited is set if every node that serves clients had exited for good when the final reads began.

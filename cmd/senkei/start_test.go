@@ -39,7 +39,7 @@ func TestAPartitionCutsNodesThatListenOnTheirOwnEntries(t *testing.T) {
 			s := newSimulator(t)
 			output := runListStore(s, 0, listStore+"liststore.yaml", runtime, cutOffSecondNode, "--time=3s")
 			require.Contains(t, output, "1 partition")
-			require.Contains(t, s.read(s.latest(), "history.jsonl"), "502 Get", "n2 could not forward its requests")
+			require.Contains(t, s.read(s.latest(), "history.jsonl"), `"error":"502 `, "n2 could not forward its requests")
 		})
 	}
 }
@@ -54,6 +54,40 @@ func TestLocalNodesGetTheSameListOfPeersWithoutNetworkFaults(t *testing.T) {
 	}
 	require.Len(t, lists, 1)
 	require.NotContains(t, lists, "")
+}
+
+func TestAStoreThatFailsOnlyWithDifferentListsOfPeersIsUnknown(t *testing.T) {
+	const cutOffAtOnce = "- {at: 0s, for: 500ms, fault: partition, targets: [n2]}"
+	const cutOffLate = "- {at: 2s, for: 500ms, fault: partition, targets: [n2]}"
+
+	for name, schedule := range map[string]string{"before the faults": cutOffLate, "after a fault": cutOffAtOnce} {
+		t.Run(name, func(t *testing.T) {
+			s := newSimulator(t)
+			output := runListStore(s, 2, listStore+"liststore.yaml", "local", schedule, "--time=3s", "--set=strict=1ms")
+			require.Contains(t, output, "`--nemesis kill,pause`")
+
+			code, stdout, _ := senkei("check", s.latest())
+			require.Equal(t, 2, code)
+			require.Contains(t, stdout, "passed with one list")
+		})
+	}
+
+	t.Run("the advice settles it", func(t *testing.T) {
+		newSimulator(t).run(0, "run", listStore+"liststore.yaml", "--runtime=local", "--rate=100", "--time=6s",
+			"--set=strict=1ms", "--nemesis", "kill,pause")
+	})
+}
+
+func TestABugStaysInvalidAmongNodesWithDifferentListsOfPeers(t *testing.T) {
+	const cutOffLate = "- {at: 2s, for: 500ms, fault: partition, targets: [n2]}"
+
+	for name, lossy := range map[string]string{"it shows with one list too": "1s", "it does not show in a control": "6s"} {
+		t.Run(name, func(t *testing.T) {
+			s := newSimulator(t)
+			output := runListStore(s, 1, listStore+"liststore.yaml", "local", cutOffLate, "--time=7s", "--set=lossy="+lossy)
+			require.NotContains(t, output, "confirm this with")
+		})
+	}
 }
 
 func TestAPartitionCutsNodesThatFindEachOtherAtLocalhost(t *testing.T) {

@@ -28,6 +28,7 @@ var reviewedRemovals = map[string]struct {
 	"internal/run/experiment/run.go":             {1, "in an owner.Dir"},
 	"internal/run/experiment/simrunner/debug.go": {1, "in an owner.Dir"},
 	"internal/run/experiment/simrunner/keep.go":  {2, "in an owner.Dir, or just made by harness.NewDir"},
+	"internal/run/runsetup/peer_lists.go":        {1, "from os.MkdirTemp"},
 	"internal/extras/setupcheck/description.go":  {1, "from os.MkdirTemp"},
 	"internal/extras/setupcheck/faults.go":       {1, "from os.MkdirTemp"},
 	"internal/virtual/launch/run.go":             {2, "in an owner.Dir"},

@@ -23,6 +23,8 @@ type Spec struct {
 
 	// Disks gives real nodes Senkei's disks, even if no fault needs them.
 	Disks bool
+	// Proxies is [harness.Parts.Proxies]. Only control runs set it, so it is not stored.
+	Proxies bool
 	// FollowsLeader is set if Faults are those that an earlier run applied to real nodes. They name their targets, so
 	// they are redirected if this run elects another leader; see [reproduce.Recorded.Again].
 	FollowsLeader bool

@@ -22,7 +22,8 @@ import (
 // test, hunts, replays and shrinking all use it.
 //
 // Real runs are slow, and none can be made again exactly. So the runner records each in the store, and keeps them all. If
-// Options.Judge is nil, it leaves their checks to its caller.
+// Options.Judge is nil, it leaves their checks to its caller. A failed run of local processes may be followed by control
+// runs, which are not kept; see peer_lists.go.
 type LiveRunner struct {
 	experiment.Options
 	System   systems.System
@@ -30,6 +31,7 @@ type LiveRunner struct {
 	Binaries binaries.Set
 
 	isolation string
+	controls  controlCache
 }
 
 // NewLiveRunner finds or builds the executables that the system needs on the runtime. The caller must close the runner.
@@ -58,6 +60,9 @@ func (l *LiveRunner) Run(ctx context.Context, spec experiment.Spec, observer exp
 	if experiment.IsOverstayed(limited) {
 		run.MarkOverstayed("") // the real runtimes do not measure their nodes
 	} else if err != nil {
+		return run, err
+	}
+	if err := l.tryPeerLists(limited, run); err != nil {
 		return run, err
 	}
 
@@ -113,7 +118,7 @@ func (l *LiveRunner) assemble(spec experiment.Spec, dir harness.Dir, observer ex
 	if err != nil {
 		return harness.Parts{}, err
 	}
-	parts := harness.Parts{Workload: workload, Schedule: spec.Faults}
+	parts := harness.Parts{Workload: workload, Schedule: spec.Faults, Proxies: spec.Proxies}
 
 	if spec.FollowsLeader {
 		verbatim, faults := spec.Recorded().Again(workload)

@@ -1,11 +1,16 @@
 system: liststore
 promise: {consistency: linearizable}
-vars: {gossip: "false"}
+vars: {gossip: "false", strict: 0s, lossy: 0s}
 ports: {client: peer+1, peer: 0}
 processes:
   server:
     package: .
-    args: ["-id={{.NumberOf .ID}}", '-peers={{join "," (.Addrs "peer")}}', "-gossip={{.Vars.gossip}}"]
+    args:
+      - -id={{.NumberOf .ID}}
+      - -peers={{join "," (.Addrs "peer")}}
+      - -gossip={{.Vars.gossip}}
+      - -strict={{.Vars.strict}}
+      - -lossy={{.Vars.lossy}}
 ready: [{tcp: client}]
 objects:
   register:

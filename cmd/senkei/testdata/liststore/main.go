@@ -7,6 +7,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"log"
 	"net"
@@ -24,7 +25,14 @@ var (
 	primary = flag.String("primary", "", "the peer address of a node outside -peers that must serve at the start")
 	delay   = flag.Duration("delay", 0, "how long to wait before starting")
 	gossip  = flag.Bool("gossip", false, "send this node's own entry along with each forwarded request")
+	strict  = flag.Duration("strict", 0, "after this time, drop the requests of nodes that have another list of peers")
+	lossy   = flag.Duration("lossy", 0, "after this time, drop all requests")
 )
+
+var started = time.Now()
+
+// isDue reports whether a flag's time has come. 0 is never.
+func isDue(after time.Duration) bool { return after > 0 && time.Since(started) > after }
 
 // client makes a connection for each request, so none stays open for a test to see.
 var client = http.Client{Timeout: 300 * time.Millisecond, Transport: &http.Transport{DisableKeepAlives: true}}
@@ -41,6 +49,8 @@ func clientAddress(peer string) string {
 	host, port, _ := net.SplitHostPort(peer)
 	return net.JoinHostPort(host, strconv.Itoa(must(strconv.Atoi(port))+1))
 }
+
+func listHash() string { return fmt.Sprint(crc32.ChecksumIEEE([]byte(*peers))) }
 
 type store struct {
 	mu      sync.Mutex
@@ -60,6 +70,12 @@ func openStore() *store {
 }
 
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// A dropped request is answered as if its key were empty. The lists stand for the versions of a hash ring.
+	list := r.Header.Get("List")
+	if isDue(*lossy) || isDue(*strict) && list != "" && list != listHash() {
+		return
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -75,6 +91,7 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func forwarder(own, to string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		request := must(http.NewRequest(r.Method, "http://"+clientAddress(to)+r.RequestURI, nil))
+		request.Header.Set("List", listHash())
 		if *gossip {
 			request.Header.Set("From", own)
 		}
