@@ -98,7 +98,7 @@ func TestAPartitionCutsNodesThatFindEachOtherAtLocalhost(t *testing.T) {
 
 		// Only the requests that n2 forwards to n1 cross the partition.
 		events := s.read(s.latest(), "history.jsonl")
-		require.Regexp(t, `"node":"n2","error":"[^\n]*502 Get`, events)
+		require.Regexp(t, `"node":"n2","error":"502 `, events)
 		require.NotRegexp(t, `"node":"n3","error"`, events)
 	}
 	require.Contains(t, s.run(0, "replay", s.latest()), "The run repeated exactly")
