@@ -22,18 +22,18 @@ type Result struct {
 	Places      []Try `json:"places,omitempty"` // not part of the rate; see places.go
 	Interrupted bool  `json:"interrupted,omitempty"`
 	// IsMeasurement is set if there was no other build to compare with. Before is then the new baseline.
-	IsMeasurement bool            `json:"measurement"`
-	Before        harness.Replays `json:"before"`
-	Now           harness.Replays `json:"now"`
-	Warnings      []string        `json:"warnings,omitempty"`
-	Bug           string          `json:"-"` // see [Trial.Bug]
+	IsMeasurement  bool            `json:"measurement"`
+	Before         harness.Replays `json:"before"`
+	Now            harness.Replays `json:"now"`
+	Warnings       []string        `json:"warnings,omitempty"`
+	Bug            string          `json:"-"` // see [Trial.Bug]
+	MeasureCommand string          `json:"-"` // set if the trial began with a [Trial.Outdated] baseline
 
 	failure        string
 	isFailingBuild bool
 	faults         nemesis.Schedule
 	fired          firings // in the tries that Now.Tries counts
 	untriedPlaces  string  // a sentence, if Places is incomplete
-	measureCommand string  // see [Trial.MeasureCommand]
 }
 
 // all returns the tries, the samples and the places, and last the try of the recorded seed unless that passed.
@@ -119,7 +119,7 @@ func (r *Result) doubt() string {
 		return textfmt.Count(undecided, "run") + " stayed undecided."
 	case r.IsOutdated():
 		return "The scenario has no `version`, so an earlier release measured its rate, under other rules. " +
-			"To measure it again, run this on the build without the fix: " + r.measureCommand
+			"To measure it again, run this on the build without the fix: " + r.MeasureCommand
 	case r.LacksAttack():
 		return cmp.Or(r.untriedPlaces, r.missingStep())
 	case r.Starves():
@@ -142,7 +142,7 @@ func (r *Result) doubt() string {
 }
 
 // IsOutdated reports whether the scenario has only a [Trial.Outdated] baseline.
-func (r *Result) IsOutdated() bool { return r.measureCommand != "" && r.Before.Found == 0 }
+func (r *Result) IsOutdated() bool { return r.MeasureCommand != "" && r.Before.Found == 0 }
 
 // LacksAttack reports whether there were enough passes for a confirmation, but they did not repeat the baseline's attack.
 func (r *Result) LacksAttack() bool {

@@ -102,7 +102,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
-		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug, measureCommand: t.MeasureCommand,
+		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug, MeasureCommand: t.MeasureCommand,
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.
