@@ -35,19 +35,31 @@ func Queue() Workload {
 }
 
 // refilledQueue implements [Options.Refill] for the generator of one queue.
+//
+// While elements are owed, it holds back dequeues for as long as enqueues succeed. If those do not, the queue may be full, or
+// a node may serve only dequeues, so dequeues must go on. They back off while they get no answer either, because each
+// then excuses another loss.
 type refilledQueue struct {
 	queue keyGenerator
 	owed  int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
-	// isStuck is set while the latest enqueue was not acknowledged. The queue may be full, or a node may serve only
-	// dequeues, so those must go on.
-	isStuck bool
+
+	misses  int // the enqueues in a row that were not acknowledged
+	backoff int // a dequeue is sent once misses exceeds this
 }
 
+// dequeueBackoffMax bounds refilledQueue.backoff.
+const dequeueBackoffMax = 31
+
 func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
-	if q.owed > 0 && !q.isStuck {
+	if q.owed > 0 && q.misses <= q.backoff {
 		readShare = noReads
 	}
-	return q.queue.next(rng, c, readShare)
+
+	in := q.queue.next(rng, c, readShare)
+	if in.F == history.Dequeue && q.backoff > 0 {
+		q.misses = 0
+	}
+	return in
 }
 
 func (q *refilledQueue) done(op history.Op) {
@@ -56,9 +68,12 @@ func (q *refilledQueue) done(op history.Op) {
 	switch {
 	case op.In.F == history.Dequeue && op.Outcome == history.Unknown:
 		q.owed++
+		q.backoff = min(2*q.backoff+1, dequeueBackoffMax)
+	case op.In.F == history.Dequeue && op.Outcome == history.OK:
+		q.backoff = 0
 	case op.In.F == history.Enqueue && op.Outcome == history.OK:
-		q.owed, q.isStuck = max(0, q.owed-1), false
+		q.owed, q.misses = max(0, q.owed-1), 0
 	case op.In.F == history.Enqueue:
-		q.isStuck = true
+		q.misses++
 	}
 }

@@ -22,8 +22,10 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 		{name: "refused", refill: true, dequeue: history.Failed},
 		{name: "answered", refill: true, dequeue: history.OK},
 		{name: "without the option", dequeue: history.Unknown},
-		{name: "the queue is full", refill: true, dequeue: history.Unknown, enqueues: []history.Outcome{history.OK, history.Failed}, want: 2},
-		{name: "enqueues time out", refill: true, dequeue: history.Unknown, enqueues: []history.Outcome{history.Unknown}, want: 1},
+		{
+			name: "only an acknowledged enqueue counts", refill: true, dequeue: history.Unknown,
+			enqueues: []history.Outcome{history.Failed, history.Unknown}, want: 5,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			// By themselves, these clients would only dequeue.
@@ -52,19 +54,29 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 	}
 }
 
-func TestAQueueIsRefilledOnceItAcceptsElementsAgain(t *testing.T) {
-	q := refilledQueue{queue: readOrUpdate(history.Dequeue, func(*rand.Rand) history.Input {
-		return history.Input{F: history.Enqueue}
-	})}
-	rng := rand.New(rand.NewPCG(1, 1))
-	after := func(f history.Func, outcome history.Outcome) history.Func {
-		q.done(history.Op{In: history.Input{F: f}, Outcome: outcome})
-		return q.next(rng, Client{}, allReads).F
+func TestDequeuesGoOnWhileEnqueuesFail(t *testing.T) {
+	// countDequeues sends 200 requests after an unanswered dequeue, from a client that would only dequeue.
+	countDequeues := func(enqueue, dequeue history.Outcome) (count int) {
+		q := refilledQueue{queue: readOrUpdate(history.Dequeue, func(*rand.Rand) history.Input {
+			return history.Input{F: history.Enqueue}
+		})}
+		q.done(history.Op{In: history.Input{F: history.Dequeue}, Outcome: history.Unknown})
+
+		rng := rand.New(rand.NewPCG(1, 1))
+		for range 200 {
+			op := history.Op{In: q.next(rng, Client{}, allReads), Outcome: enqueue}
+			if op.In.F == history.Dequeue {
+				op.Outcome = dequeue
+				count++
+			}
+			q.done(op)
+		}
+		return count
 	}
 
-	require.Equal(t, history.Enqueue, after(history.Dequeue, history.Unknown))
-	require.Equal(t, history.Dequeue, after(history.Enqueue, history.Unknown))
-	require.Equal(t, history.Dequeue, after(history.Dequeue, history.Unknown))
-	require.Equal(t, history.Enqueue, after(history.Enqueue, history.OK), "one of two elements is still owed")
-	require.Equal(t, history.Dequeue, after(history.Enqueue, history.OK))
+	require.Greater(t, countDequeues(history.Failed, history.OK), 190, "the queue is full")
+	require.Greater(t, countDequeues(history.Unknown, history.OK), 190, "a node serves only dequeues")
+
+	unanswered := countDequeues(history.Unknown, history.Unknown)
+	require.True(t, 4 <= unanswered && unanswered <= 10, "an outage costs %d elements", unanswered)
 }
