@@ -13,9 +13,11 @@ import (
 )
 
 // startContext tells the runtime if no planned fault hits a link. It then needs no proxies, and can give all nodes the
-// same list of peers. Each fault of a link needs the test that confirms it.
+// same list of peers. Each fault of a link needs the test that confirms it. A power cut hits links too: it silences the
+// connections of its targets.
 func startContext(ctx context.Context, p Parts) context.Context {
-	if p.Proxies || slices.Contains(p.Schedule.Needs(), cluster.CanTestLinks) {
+	needs := p.Schedule.Needs()
+	if p.Proxies || slices.Contains(needs, cluster.CanTestLinks) || slices.Contains(needs, cluster.CanCutPower) {
 		return ctx
 	}
 	return traits.WithoutLinkFaults(ctx)

@@ -1,12 +1,14 @@
 package harness
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
 	"senkei/internal/harness/recovery"
+	"senkei/nemesis"
 )
 
 func TestAViolationAmongDifferentPeerListsHasAWarningUntilItIsTried(t *testing.T) {
@@ -29,4 +31,14 @@ func TestOnlyATrialThatBlamesThePeerListsExcusesAViolation(t *testing.T) {
 	require.Equal(t, checker.Invalid, status(PeerListsBlamed, stale, crash))
 	require.Equal(t, checker.Invalid, status(PeerListsCleared, stale))
 	require.Equal(t, checker.Invalid, status(PeerListsUntried, stale))
+}
+
+func TestOnlyARunWithoutFaultsOfLinksGoesWithoutProxies(t *testing.T) {
+	for fault, wantsProxies := range map[string]bool{"kill": false, "pause": false, "partition": true, "power": true} {
+		schedule, err := nemesis.ReadSchedule(strings.NewReader("- {at: 1s, for: 1s, fault: "+fault+", targets: [n1]}"), nemesis.Kinds())
+		require.NoError(t, err)
+
+		ctx := t.Context()
+		require.Equal(t, wantsProxies, startContext(ctx, Parts{Schedule: schedule}) == ctx, fault)
+	}
 }

@@ -86,7 +86,7 @@ func (j judgement) describeStalls() (first history.NodeID, sentence string) {
 		sentence += fmt.Sprintf(" The last requests to %s came to nothing too.",
 			textfmt.JoinFirst(others, listedNodesMax))
 	}
-	return s.node, sentence + " If the nodes only need more time, raise --settle."
+	return s.node, sentence + " If a node only needs more time, raise --settle. If it does not serve by design, let it reply with error 11."
 }
 
 // explainStalls tells of the nodes that stopped serving. If the verdict is unknown, that replaces its reason, which may
