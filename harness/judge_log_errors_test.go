@@ -39,6 +39,7 @@ const (
 	pythonRefused = "ConnectionRefusedError: [Errno 111] Connection refused"
 	pythonRequest = "Exception occurred during processing of request from ('127.0.0.1', 4242)\n"
 	pythonContext = "\nDuring handling of the above exception, another exception occurred:\n\n"
+	pythonCause   = "\nThe above exception was the direct cause of the following exception:\n\n"
 	javaFrames    = "\n\tat kv.Log.cut(Log.java:7)\n\tat java.base/java.lang.Thread.run(Thread.java:840)\n"
 	javaThread    = `Exception in thread "apply" `
 	nodeFrames    = "\n    at cut (/srv/kv.js:7:3)\n    at /srv/kv.js:9:1"
@@ -70,9 +71,10 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 			"AssertionError [ERR_ASSERTION]: Expected values to be strictly equal:\n\n1 !== 2\n" + nodeFrames +
 				" {\n  code: 'ERR_ASSERTION'\n}\n" + nodeExit, invalid, unknown,
 		},
-		"C asserts":           {"kv: log.c:7: cut: Assertion `at < end' failed.\nAborted\n", invalid, unknown},
-		"C asserts with musl": {"Assertion failed: at < end (log.c: cut: 7)\n", invalid, unknown},
-		"Go panics":           {"panic: gap\n\n" + goStack, invalid, unknown},
+		"C asserts":              {"kv: log.c:7: cut: Assertion `at < end' failed.\nAborted\n", invalid, unknown},
+		"C asserts with musl":    {"Assertion failed: at < end (log.c: cut: 7)\n", invalid, unknown},
+		"Go panics":              {"panic: gap\n\n" + goStack, invalid, unknown},
+		"Go panics with a cause": {"panic: gap\nCaused by: java.net.ConnectException: refused\n\n" + goStack, invalid, unknown},
 
 		"Python logs an assertion":    {"ERROR:root:retrying\n" + pythonTraceback("loop", "AssertionError: wrote 4, read 3"), unknown, unknown},
 		"JSON has an assertion":       {`{"level":"error","exc":"Traceback\nAssertionError: gap"}` + "\n", unknown, unknown},
@@ -85,6 +87,11 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 			pythonThread(pythonRefused) + pythonContext + pythonTraceback("_bootstrap_inner", "NameError: name 'lgo' is not defined"),
 			unknown, unknown,
 		},
+		"a thread's handler of a network error misses a file": {
+			pythonThread(pythonRefused) + pythonContext + pythonTraceback("_bootstrap_inner", "FileNotFoundError: [Errno 2] No such file"),
+			unknown, unknown,
+		},
+		"Node.js dies of bad JSON": {"SyntaxError: Unexpected end of JSON input" + nodeFrames + "\n" + nodeExit, unknown, unknown},
 		"a thread dies after harmless ones": {
 			strings.Repeat(pythonThread(pythonRefused), 3) + pythonThread("RuntimeError: gap") + pythonThread("IndexError: 7"),
 			unknown, unknown,
@@ -115,7 +122,7 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 		"a supervisor sees a signal": {"WARN exited: kv (terminated by SIGSEGV; not expected)\n", unknown, unknown},
 		"a worker exits with 1":      {"[ERROR] Worker (pid:7) exited with code 1\n", unknown, unknown},
 
-		"a Python thread loses its peer": {pythonThread(pythonRefused) + pythonContext + pythonTraceback("_bootstrap_inner", "kv.PeerDown: n2"), valid, unknown},
+		"a Python thread loses its peer": {pythonThread(pythonRefused) + pythonCause + pythonTraceback("_bootstrap_inner", "kv.PeerDown: n2"), valid, unknown},
 		"Python requests lose their clients at once": {
 			pythonRequest + pythonRequest + "Traceback (most recent call last):\n" +
 				pythonTraceback("process_request_thread", "BrokenPipeError: [Errno 32] Broken pipe") +
@@ -128,14 +135,22 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 		"a Rust thread loses its peer":    {rustThread(`called unwrap() on Os { code: 32, kind: BrokenPipe }`), valid, unknown},
 		"a Python child may have lost it": {pythonTraceback("<module>", pythonRefused), valid, unknown},
 
-		"Python handles a bug":       {"ERROR:root:a task ended\n" + pythonTraceback("check", "KeyError: 'typo'"), valid, unknown},
-		"Python prints a bug's name": {"result: TypeError(\"object of type 'NoneType' has no len()\")\n", valid, unknown},
-		"Java handles a bug":         {"java.lang.ArrayIndexOutOfBoundsException: Index 3" + javaFrames, valid, unknown},
-		"Node.js handles a bug":      {"TypeError: Cannot read properties of null" + nodeFrames + "\n", valid, unknown},
-		"Go recovers from a panic":   {"recovered: no term\n" + goStack + goPanicFrames, valid, unknown},
+		"Python handles a bug":        {"ERROR:root:a task ended\n" + pythonTraceback("check", "KeyError: 'typo'"), valid, unknown},
+		"Python logs a RuntimeError":  {pythonTraceback("check", "RuntimeError: Set changed size during iteration"), valid, unknown},
+		"Python logs a StopIteration": {pythonTraceback("check", "StopIteration"), valid, unknown},
+		"Java logs an illegal state":  {"java.lang.IllegalStateException: Queue full" + javaFrames, valid, unknown},
+		"Python prints a bug's name":  {"result: TypeError(\"object of type 'NoneType' has no len()\")\n", valid, unknown},
+		"Java handles a bug":          {"java.lang.ArrayIndexOutOfBoundsException: Index 3" + javaFrames, valid, unknown},
+		"Node.js handles a bug":       {"TypeError: Cannot read properties of null" + nodeFrames + "\n", valid, unknown},
+		"Go recovers from a panic":    {"recovered: no term\n" + goStack + goPanicFrames, valid, unknown},
 
 		"Python logs a failed request":  {"ERROR:root:retrying\n" + pythonTraceback("ask", pythonRefused), valid, valid},
 		"Python logs a refused request": {pythonTraceback("ask", "kv.errors.DuplicateKeyError: k1"), valid, valid},
+		"Python logs a timeout":         {pythonTraceback("ask", "TimeoutError") + pythonTraceback("ask", "TimeoutError: timed out"), valid, valid},
+		"Python logs a wrapped failure": {
+			pythonTraceback("dial", pythonRefused) + pythonCause + pythonTraceback("ask", "RuntimeError: no answer"), valid, valid,
+		},
+		"Node.js logs a short answer": {"SyntaxError: Unexpected end of JSON input" + nodeFrames + "\n", valid, valid},
 		"a request fails after a miss in a cache": {
 			pythonTraceback("dial", "KeyError: 'n2'") + pythonContext + pythonTraceback("ask", pythonRefused), valid, valid,
 		},
@@ -259,7 +274,7 @@ func TestNoPartOfALogIsSkippedInSilence(t *testing.T) {
 func TestTheNamedLineKeepsThePatternsOfTheDescription(t *testing.T) {
 	test := Test{Logs: cluster.LogChecks{Allow: []string{"it's fine"}}}
 	v := judgeNodeLog(t, pythonThread("KeyError: 7"), test, nil)
-	require.Contains(t, v.Reason, "`allow: ['it''s fine', 'KeyError']` under logs")
+	require.Contains(t, v.Reason, "`allow: ['it''s fine', '\\bKeyError(:|$)']` under logs")
 }
 
 func TestTheStackTracesOfAStoredProgramAreReadAgain(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Cause classifies an error by its type, or by the operating system's words for it.
+// Cause classifies an error by its type, or by the operating system's error.
 type Cause uint8
 
 const (
@@ -22,12 +22,16 @@ const (
 var bugTypes = []string{
 	"ArgumentError", "AttributeError", "ImportError", "IndentationError", "IndexError", "KeyError", "ModuleNotFoundError",
 	"NameError", "NoMethodError", "NotImplementedError", "OverflowError", "RangeError", "RecursionError", "ReferenceError",
-	"SyntaxError", "TypeError", "UnboundLocalError", "ValueError", "ZeroDivisionError",
+	"RuntimeError", "StopAsyncIteration", "StopIteration", "SyntaxError", "TypeError", "UnboundLocalError", "ValueError",
+	"ZeroDivisionError",
 
 	"ArithmeticException", "ClassCastException", "ConcurrentModificationException", "IllegalArgumentException",
-	"IndexOutOfBoundsException", "MatchError", "NoClassDefFoundError", "NoSuchElementException", "NoSuchMethodError",
-	"NullPointerException", "NumberFormatException", "StackOverflowError", "UnsupportedOperationException",
+	"IllegalStateException", "IndexOutOfBoundsException", "MatchError", "NoClassDefFoundError", "NoSuchElementException",
+	"NoSuchMethodError", "NullPointerException", "NumberFormatException", "StackOverflowError", "UnsupportedOperationException",
 }
+
+// wrapperTypes lists those of bugTypes in which programs also wrap other errors. Their cause decides, if they name one.
+var wrapperTypes = []string{"IllegalStateException", "RuntimeError"}
 
 // assertionTypes lists the types of failed assertions, with those of JUnit and Guava.
 var assertionTypes = []string{"AssertionError", "AssertionFailedError", "VerifyException"}
@@ -38,31 +42,25 @@ var (
 	// goRuntimeError matches the value of a panic that Go's runtime has raised.
 	goRuntimeError = regexp.MustCompile(`runtime error: (index out|slice bounds|invalid memory|integer divide)`)
 
-	// failedFetch matches the errors by which JavaScript reports a failed request, or an answer that was cut short.
-	// Their types are those of programming errors.
-	failedFetch = regexp.MustCompile(`TypeError: (fetch failed|terminated)|SyntaxError: .*\bJSON\b`)
+	// failedFetch matches the errors by which JavaScript reports a failed request. Their type is that of a programming error.
+	failedFetch = regexp.MustCompile(`TypeError: (fetch failed|terminated)`)
+	// invalidJSON matches JavaScript's error for an answer that was cut short, among others. It is a [Bug] only if nobody
+	// handles it.
+	invalidJSON = regexp.MustCompile(`SyntaxError: .*\bJSON\b`)
 
-	pythonConnectionError = regexp.MustCompile(`(Connection\w*|BrokenPipe|Timeout|URL)Error|RemoteDisconnected|IncompleteRead`)
-	networkError          = regexp.MustCompile(pythonConnectionError.String() +
-		`|\bsocket\.(timeout|gaierror)|\bhttp\.client\.|\b(Connect|Read)Timeout|ServerDisconnected|StatusCode\.UNAVAILABLE` +
-		`|\bjava\.net\.[\w.]*(Connect|Socket|Timeout|Host|Bind)\w*Exception|ClosedChannelException` +
-		`|\bE(CONN[A-Z]+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTCONN|ADDRINUSE)\b|socket hang up` +
-		`|\bkind: (Connection\w+|BrokenPipe|TimedOut|NotConnected)` +
-		`|(?i:connection (refused|reset|aborted|timed out)|broken pipe|no route to host|network is unreachable` +
-		`|endpoint is not connected|i/o timeout|closed network connection|address (already )?in use)`)
 	resourceError = regexp.MustCompile(`MemoryError|bad_alloc|\bE(IO|NOSPC|DQUOT|ROFS|NOMEM)\b` +
 		`|(?i:input/output error|i/o error|no space left|disk is full|quota exceeded|read-only file system|out of memory` +
 		`|cannot allocate memory)`)
 )
 
-// causeOf classifies the error that text names.
+// causeOf classifies an error, given the text that its runtime prints for it.
 func causeOf(text string) Cause {
 	if _, cause := findProgrammingError(text); cause != Other {
 		return cause
 	}
 
 	switch {
-	case networkError.MatchString(text), failedFetch.MatchString(text):
+	case networkError.MatchString(text):
 		return Network
 	case resourceError.MatchString(text):
 		return Resource
@@ -74,7 +72,7 @@ func causeOf(text string) Cause {
 // findProgrammingError returns the index at which a line names a [Bug] or a failed [Assertion]. The cause is [Other]
 // if it names neither. It sees every line of every log, so it tries no regular expression without a reason.
 func findProgrammingError(line string) (index int, cause Cause) {
-	hasType := strings.Contains(line, "Error") || strings.Contains(line, "Exception")
+	hasType := strings.Contains(line, "Error") || strings.Contains(line, "Exception") || strings.Contains(line, "Iteration")
 	if hasType {
 		if i := findType(line, assertionTypes); i >= 0 {
 			return i, Assertion
@@ -87,7 +85,7 @@ func findProgrammingError(line string) (index int, cause Cause) {
 	}
 
 	if hasType {
-		if i := findType(line, bugTypes); i >= 0 && !failedFetch.MatchString(line) {
+		if i := findType(line, bugTypes); i >= 0 && !failedFetch.MatchString(line) && !invalidJSON.MatchString(line) {
 			return i, Bug
 		}
 	}
@@ -137,10 +135,28 @@ func isLetter(r rune) bool { return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z'
 // withCause returns the report of an error that another has caused. A failed assertion counts wherever it is in a chain.
 // Otherwise the outermost error of a known class does, since libraries wrap errors in types of their own.
 func withCause(outer, inner Report) Report {
-	if inner.Cause == Other || outer.Cause == Assertion || outer.Cause != Other && inner.Cause != Assertion {
+	// An abort keeps its line, which is the evidence of the crash.
+	if outer.IsAbort {
+		if inner.Cause == Assertion {
+			outer.Cause = Assertion
+		}
+		return outer
+	}
+
+	isWrapper := outer.Cause == Other || outer.Cause == Bug && findType(outer.key, wrapperTypes) >= 0
+	if inner.Cause == Other || outer.Cause == Assertion || !isWrapper && inner.Cause != Assertion {
 		return outer
 	}
 
 	inner.Scope, inner.MayBeHandled, inner.Detail = outer.Scope, outer.MayBeHandled, outer.Line
 	return inner
+}
+
+// withContext returns the report of an error that was raised in the handler of another. The handler may have a bug of its
+// own, so a failure of the network or of a resource does not excuse it.
+func withContext(outer, handled Report) Report {
+	if handled.Cause == Network || handled.Cause == Resource {
+		return outer
+	}
+	return withCause(outer, handled)
 }

@@ -56,6 +56,7 @@ var (
 	// variableData matches a quotation, or a word with a digit or a character that is hard to type.
 	variableData = regexp.MustCompile(`'[^']*'|"[^"]*"|[^\s:(]*[^\sA-Za-z_.:;,()-]\S*`)
 	wildcards    = regexp.MustCompile(`\.\*([\s:(),\\]*\.\*)*`)
+	bareType     = regexp.MustCompile(`^(\w|\\\.)+$`)
 	openEnd      = regexp.MustCompile(`([\s:]|\\[()]|\.\*)+$`)
 )
 
@@ -70,7 +71,31 @@ func (r Report) Pattern(mask func(string) string) string {
 	if r.isExact {
 		return regexp.QuoteMeta(unmaskedStart(r.key, mask))
 	}
-	return Generalize(r.key, mask)
+
+	pattern := Generalize(r.key, mask)
+	if bareType.MatchString(pattern) {
+		return anchorType(pattern, r.Line)
+	}
+	return pattern
+}
+
+// anchorType narrows a pattern that is only a type to the places where that type is raised as it is in line. By itself,
+// "Exception" would also match the notice of every other death, and "Error" every AssertionError.
+func anchorType(pattern, line string) string {
+	endings := []string{`(:|$)`}
+	for _, ending := range typeEndings {
+		endings = append(endings, regexp.QuoteMeta(ending))
+	}
+
+	// No word begins at the type if it follows an escaped line break, or is the end of a subtype's name.
+	for _, start := range []string{`\b`, ""} {
+		for _, ending := range endings {
+			if anchored := start + pattern + ending; regexp.MustCompile(anchored).MatchString(line) {
+				return anchored
+			}
+		}
+	}
+	return pattern
 }
 
 // Generalize returns a regular expression for the start of text, with wildcards for its numbers and quotations. It ends

@@ -1,6 +1,7 @@
 package stacktrace
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,7 +23,9 @@ func TestAPatternHasNeitherDataNorSecrets(t *testing.T) {
 	for line, want := range map[string]string{
 		"12:00:01 AssertionError: wrote 4, read 3 from k7":  `AssertionError: wrote .* read .* from`,
 		"AssertionError: login with open-sesame was denied": `AssertionError: login with`,
-		"KeyError: 'term'": `KeyError`,
+		"KeyError: 'term'":                               `\bKeyError(:|$)`,
+		"result: KeyError('term')":                       `\bKeyError\(`,
+		`{"exc":"Traceback\nKeyError: 7"}`:               `KeyError(:|$)`,
 		"kv: log.c:7: cut: Assertion 'at < end' failed.": `Assertion 'at < end' failed`,
 		"worker process 7 exited on signal 11":           `exited on signal 11`,
 	} {
@@ -31,6 +34,24 @@ func TestAPatternHasNeitherDataNorSecrets(t *testing.T) {
 		require.Equal(t, want, reports[0].Pattern(mask))
 		require.Regexp(t, want, line)
 	}
+}
+
+func TestThePatternOfATypeHidesNoOtherDeath(t *testing.T) {
+	assertion := reportsOf(pythonThread("AssertionError: gap"))[0]
+
+	for _, exception := range []string{"Exception: 404", "Exception", "Error: 404", "Error"} {
+		death := reportsOf(pythonThread(exception))[0]
+		pattern := regexp.MustCompile(death.Pattern(strings.Clone))
+		require.True(t, death.IsListed(pattern.MatchString), pattern)
+		require.False(t, assertion.IsListed(pattern.MatchString), pattern)
+	}
+}
+
+func TestThePatternOfAFailedRequestHidesNoErrorOfTheStore(t *testing.T) {
+	pattern := reportsOf(pythonThread(pythonReset))[0].Pattern(strings.Clone)
+	require.Regexp(t, pattern, "TimeoutError: timed out")
+	require.NotRegexp(t, pattern, "LeaseTimeoutError: stuck")
+	require.NotRegexp(t, pattern, "ConnectionTableError: n2 twice")
 }
 
 func FuzzAPatternMatchesItsLine(f *testing.F) {

@@ -80,6 +80,9 @@ func (s *Scanner) extend(r Report) bool {
 		r.isExact = true
 		s.open = cmp.Or(s.open, &r)
 		s.open.Scope = Process
+		if s.open.Cause == Other && invalidJSON.MatchString(s.open.key) {
+			s.open.Cause = Bug
+		}
 		s.replaceOpen(nil)
 		return true
 	}
@@ -98,7 +101,14 @@ func (s *Scanner) extend(r Report) bool {
 
 	if text := causeLine.find(r.Line); text != "" {
 		r.key, r.Cause = text, causeOf(text)
+		if strings.HasPrefix(s.open.key, "terminate called") { // C++ has named the type in the line above
+			r.Cause = causeOf(s.open.key + ": " + text)
+		}
 		*s.open = withCause(*s.open, r)
+		return true
+	}
+	if s.hasFrames && s.open.Cause == Other && nodeNetworkCode.MatchString(r.Line) {
+		s.open.Cause = Network
 		return true
 	}
 

@@ -23,7 +23,7 @@ var (
 	pythonFrame    = regexp.MustCompile(`^  File "(.*)", line \d+, in (.*)`)
 	// poolSource matches the files in which Python's pools catch the exception that has ended a task.
 	poolSource = regexp.MustCompile(`concurrent.futures.(thread|process)\.py$|multiprocessing.pool\.py$`)
-	// pythonChain matches the line between the tracebacks of a cause and of its exception.
+	// pythonChain matches the line between two tracebacks of a chain. The first is the cause of the second, or its context.
 	pythonChain = regexp.MustCompile(`^(The above exception was the direct cause|During handling of the above exception)`)
 	// groupMargin matches the margin of the tracebacks in an exception group.
 	groupMargin = regexp.MustCompile(`^ +[+|] `)
@@ -45,16 +45,23 @@ type tracebacks struct {
 // batch is a chain of tracebacks, or several that overlap.
 type batch struct {
 	notices    []Report
-	exceptions []Report
+	exceptions []exception
 	latest     Report // the start of the latest traceback
 
 	unfinished int   // tracebacks that have yet to name their exception
 	isChained  bool  // the next traceback continues a chain
+	hasCause   bool  // the latest link of the chain is a direct cause
 	isMixed    bool  // two tracebacks have overlapped
 	needsFrame bool  // the latest traceback has no frame yet
 	entry      Scope // the part of the program that the outermost frames show to have ended
 	isPoolTask bool  // they show that a task of a pool has ended
 	strayLines int
+}
+
+// exception is the last line of a traceback.
+type exception struct {
+	Report
+	hasCause bool // the previous exception of its chain is its direct cause, and not merely its context
 }
 
 // scan takes in a line, and reports whether it belongs to a traceback.
@@ -73,7 +80,11 @@ func (t *tracebacks) scan(r Report) bool {
 
 	line := groupMargin.ReplaceAllString(r.Line, "")
 	if pythonChain.MatchString(line) {
-		t.isChained = true
+		t.isChained, t.hasCause = true, strings.Contains(line, "direct cause")
+		return true
+	}
+	if n := len(t.exceptions); n > 0 && strings.HasPrefix(t.exceptions[n-1].key, "grpc.") && grpcUnavailable.MatchString(line) {
+		t.exceptions[n-1].Cause = Network
 		return true
 	}
 
@@ -127,7 +138,8 @@ func (t *tracebacks) noteException(r Report, line string) bool {
 	}
 
 	r.key, r.Cause = text, causeOf(text)
-	t.exceptions = append(t.exceptions, r)
+	t.exceptions = append(t.exceptions, exception{r, t.hasCause})
+	t.hasCause = false
 	t.unfinished--
 	return true
 }
@@ -163,11 +175,17 @@ func (t *tracebacks) flush() {
 	case len(b.exceptions) == 0 && b.entry != Handled:
 		reports = []Report{b.latest}
 	case b.isMixed:
-		reports = b.exceptions
+		for _, e := range b.exceptions {
+			reports = append(reports, e.Report)
+		}
 	case len(b.exceptions) > 0:
-		chain := b.exceptions[0]
+		chain := b.exceptions[0].Report
 		for _, outer := range b.exceptions[1:] {
-			chain = withCause(outer, chain)
+			if outer.hasCause {
+				chain = withCause(outer.Report, chain)
+			} else {
+				chain = withContext(outer.Report, chain)
+			}
 		}
 		reports = []Report{chain}
 	}
