@@ -112,7 +112,7 @@ func (m acceptedAnswer) normalize(o history.Object, in history.Input, found hist
 	if err == nil || !m.rule.expectsValue() {
 		return value, err
 	}
-	if _, acceptsAny := m.rule.encoding(); acceptsAny && in.F != history.Txn {
+	if m.mayCountAsCorrupt() && in.F != history.Txn {
 		return normalizeResult(o, in, corruptValue(rawText(found)))
 	}
 	return value, m.markUnreadable(err)
@@ -476,7 +476,7 @@ func (r *Rule) extractResult(a response, out history.Output) (_ history.Output, 
 	}
 
 	out.Value, err = r.extractValue(a)
-	if _, acceptsAny := r.encoding(); acceptsAny {
+	if (acceptedAnswer{r, a}).mayCountAsCorrupt() {
 		// Clients store only JSON, and never null. In a field, though, null is how a store says that it has nothing.
 		isStoredNull := a.status != 0 && r.Value.text == "." && out.Value == history.Absent
 		if err != nil || isStoredNull {

@@ -29,6 +29,7 @@ type unclearError struct {
 
 	unreadable history.ErrorKind // 0 unless the answer may be a result; see unreadable.go
 	accepted   *acceptedAnswer   // set with unreadable, if a rule has accepted the answer
+	absentRule string            // set with accepted: a rule by which the answer would mean an empty key
 }
 
 func (u *unclearError) Error() string { return u.why + ": " + u.answer }
@@ -38,6 +39,12 @@ func (u *unclearError) Error() string { return u.why + ": " + u.answer }
 func (u *unclearError) ErrorKind() history.ErrorKind {
 	return cmp.Or(u.unreadable, history.ErrorUnlisted)
 }
+
+// Answer returns the status and the text of the response. Its secrets are not masked.
+func (u *unclearError) Answer() string { return u.answer }
+
+// AbsentRule returns a rule by which an unreadable value would mean an empty key, or "" if no rule accepted the response.
+func (u *unclearError) AbsentRule() string { return u.absentRule }
 
 func unclearf(a response, format string, args ...any) error {
 	return &unclearError{
@@ -129,6 +136,8 @@ func (s *System) classifyError(o history.Object, f history.Func, err error) erro
 	}
 
 	if m := why.accepted; m != nil {
+		why.absentRule = s.d.proposeRule(*m, "absent")
+
 		// A summary may keep only one short sentence, so the first has both the answer's beginning and the remedies.
 		brief := m.answer
 		brief.text = textfmt.Truncate(s.d.redact(brief.text), 60)

@@ -55,10 +55,26 @@ func (a response) mayBeCutOff() bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
+// mayCountAsCorrupt reports whether the answer is a corrupt value if it cannot be decoded. The rule must say so, and the
+// answer must be whole.
+func (m acceptedAnswer) mayCountAsCorrupt() bool {
+	_, acceptsAny := m.rule.encoding()
+	return acceptsAny && !m.answer.mayBeCutOff()
+}
+
+// proposeRule returns a rule that gives the answer the meaning is, and fits no answer with a sound value.
+func (d *Description) proposeRule(m acceptedAnswer, is string) string {
+	conditions := append(statusCondition(m.answer), d.conditionOnContent(m))
+	return fmt.Sprintf("{%s, is: %s}", strings.Join(conditions, ", "), is)
+}
+
 // adviseOnUnreadable returns the lines that settle the answer to an operation of type f.
 func (d *Description) adviseOnUnreadable(m acceptedAnswer, f history.Func) string {
-	conditions := append(statusCondition(m.answer), d.conditionOnContent(m))
-	advice := fmt.Sprintf("if it is a message, put {%s, is: info} before that rule", strings.Join(conditions, ", "))
+	remedy := fmt.Sprintf("put %s before that rule", d.proposeRule(m, "info"))
+	if m.answer.mayBeCutOff() { // no encoding makes it a corrupt value
+		return "it has no Content-Length; if it was cut off or is a message, " + remedy
+	}
+	advice := "if it is a message, " + remedy
 
 	// A corrupt transaction does not say which of its reads is wrong.
 	_, acceptsAny := m.rule.encoding()

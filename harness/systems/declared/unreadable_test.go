@@ -68,17 +68,47 @@ func TestAnAnswerThatEndsEarlyIsNotCalledUnreadable(t *testing.T) {
 		"\r\n":                         history.ValueIncomplete,
 		"\r\nbusy":                     history.ValueUnreadable,
 	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			conn, _, _ := http.NewResponseController(w).Hijack()
-			_, _ = io.WriteString(conn, "HTTP/1.0 200 OK\r\n"+rest)
-			_ = conn.Close()
-		}))
-		t.Cleanup(server.Close)
-
-		at := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": server.Listener.Addr().String()}}
-		_, err := invoke(t, sys, at, history.OnRegister, readOfK)
+		_, err := invoke(t, sys, closingServer(t, rest), history.OnRegister, readOfK)
 		require.Equal(t, want, cluster.ErrorKindOf(err), "%q: %v", rest, err)
 	}
+}
+
+func TestAnAnswerThatEndsEarlyIsNoCorruptValue(t *testing.T) {
+	for _, fields := range []string{
+		"value: ., as: any", "value: v, as: any", "value: ., as: text-or-any", "value: v, as: base64-or-any",
+	} {
+		read := func(first, rest string) (history.Output, error) {
+			sys := registerWithRules(t, first+"{status: 200, is: ok, "+fields+"}", "{is: ok}")
+			return invoke(t, sys, closingServer(t, rest), history.OnRegister, readOfK)
+		}
+
+		for _, rest := range []string{"\r\n", "\r\n{\"v\": 4"} {
+			_, err := read("", rest)
+			require.Equal(t, history.ValueIncomplete, cluster.ErrorKindOf(err), "%s, %q: %v", fields, rest, err)
+
+			line := regexp.MustCompile(`put (\{.*\}) before that rule`).FindStringSubmatch(err.Error())
+			require.NotNil(t, line, err)
+			_, err = read(line[1]+", ", rest)
+			require.ErrorContains(t, err, "classes as `info`")
+		}
+
+		for _, rest := range []string{"Content-Length: 0\r\n\r\n", "\r\n#?"} {
+			out, err := read("", rest)
+			require.NoError(t, err, "%s, %q", fields, rest)
+			require.Contains(t, out.Value, "corrupt")
+		}
+	}
+}
+
+// closingServer returns a node that answers with the status line of a 200 and then rest, and closes the connection.
+func closingServer(t *testing.T, rest string) cluster.Node {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		conn, _, _ := http.NewResponseController(w).Hijack()
+		_, _ = io.WriteString(conn, "HTTP/1.0 200 OK\r\n"+rest)
+		_ = conn.Close()
+	}))
+	t.Cleanup(server.Close)
+	return cluster.Node{ID: "n1", Ports: cluster.Ports{"client": server.Listener.Addr().String()}}
 }
 
 func TestOnlyTheStoresWordsAreQuoted(t *testing.T) {

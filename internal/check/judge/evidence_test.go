@@ -142,6 +142,27 @@ func TestOneUnreadableValueIsEnoughUnlessAFaultCutItOff(t *testing.T) {
 	}
 }
 
+func TestOnlyAFaultOnItsNodeCutsAnAnswerOff(t *testing.T) {
+	onN1 := history.List(history.Text("n1"))
+	for _, c := range []struct {
+		node      history.NodeID
+		targets   history.Value
+		isExcused bool
+	}{
+		{"n1", onN1, true},
+		{"n2", onN1, false},
+		{"", onN1, true},
+		{"n2", history.List(), true},
+		{"n2", history.Absent, true},
+	} {
+		h := historyOf(stretch{
+			f: history.Read, outcome: history.Unknown, kind: history.ValueIncomplete, node: c.node, count: 1, from: 5, to: 5,
+		})
+		h.Faults = []history.Span{{Kind: "kill", Targets: c.targets, Start: 4 * time.Second, End: 6 * time.Second}}
+		require.Equal(t, c.isExcused, Hold(h).Evidence.Unreadable() == "", "%+v", c)
+	}
+}
+
 func TestASlowStartWeakensNoEvidence(t *testing.T) {
 	h := historyOf(failed(history.Write, 3000, 0, 29), served(history.Write, 100, 30, 35), served(history.Read, 100, 30, 35))
 	for startUp, enough := range map[time.Duration]bool{0: false, 30 * time.Second: true} {

@@ -7,6 +7,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/violation"
 )
 
 // unreadableValues collects the operations whose answers count as results, but had no readable value. A corrupt value looks
@@ -39,8 +40,11 @@ func (u *unreadableValues) addCertain(op *history.Op) {
 func (e *Evidence) Unreadable() string {
 	all := e.unreadable
 	for _, op := range e.unreadable.incomplete {
-		overlaps := func(fault history.Span) bool { return fault.Start <= op.End && op.Start <= fault.End }
-		if !slices.ContainsFunc(e.faults, overlaps) {
+		mayHaveCutOff := func(fault history.Span) bool {
+			overlaps := fault.Start <= op.End && op.Start <= fault.End
+			return overlaps && violation.MayHit(fault, op.Node)
+		}
+		if !slices.ContainsFunc(e.faults, mayHaveCutOff) {
 			all.addCertain(&op)
 		}
 	}
