@@ -41,10 +41,11 @@ type deleteTrial struct {
 	proposer  traits.RuleProposer // may be nil
 
 	keys      map[string]*deletedKey  // those that were sent a delete
+	isWritten map[string]bool         // the key has had an acknowledged write
 	isServing map[history.NodeID]bool // the node served its latest read of any other key
 
 	hasAcknowledged bool // a delete has succeeded
-	hasEmptied      bool // a deleted key has read as empty, without a tombstone before
+	hasEmptied      bool // a key that was written and deleted has read as empty, without a tombstone before
 	tombstones      int
 	sightings       map[string][]keyAnswer // by text, the tombstones that could also be corrupt values
 	unclearDeletes  int
@@ -69,6 +70,31 @@ type deletedKey struct {
 type keyAnswer struct {
 	value history.Value
 	err   string
+
+	// These are set only with err.
+	kind       history.ErrorKind
+	text       string // the store's own words, if their value is unreadable; they may hold a secret
+	absentRule string // a rule by which those words would mean an empty key, if one is known
+}
+
+// answerError is an error that keeps the store's answer apart from the client's words about it.
+type answerError interface {
+	error
+	Answer() string
+	AbsentRule() string
+}
+
+// newKeyAnswer returns the answer to op, which ended with err.
+func newKeyAnswer(op history.Op, err error) keyAnswer {
+	if op.Err == "" {
+		return keyAnswer{value: op.Out.Value}
+	}
+
+	a := keyAnswer{err: op.Err, kind: op.ErrKind}
+	if answered, ok := errors.AsType[answerError](err); ok && a.kind.IsUnreadable() {
+		a.text, a.absentRule = answered.Answer(), answered.AbsentRule()
+	}
+	return a
 }
 
 func (a keyAnswer) String() string { return cmp.Or(a.err, string(a.value), "nothing") }
@@ -85,7 +111,8 @@ func (t Test) newDeleteTrial(p Parts) *deleteTrial {
 	proposer, _ := cluster.SystemAs[traits.RuleProposer](p.System)
 	return &deleteTrial{
 		mayGoBack: t.guarantees().MayLag() || t.Crash == KeepsNothing, proposer: proposer,
-		keys: map[string]*deletedKey{}, isServing: map[history.NodeID]bool{}, sightings: map[string][]keyAnswer{},
+		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, isServing: map[history.NodeID]bool{},
+		sightings: map[string][]keyAnswer{},
 	}
 }
 
@@ -132,6 +159,11 @@ func (d *deleteTrial) isTombstone(op history.Op) bool {
 
 // add takes in an operation as the store answered it, with its error.
 func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
+	hasWritten := op.Outcome == history.OK && (op.In.F == history.Write || op.Out.Swapped)
+	if hasWritten {
+		d.isWritten[op.In.Key] = true
+	}
+
 	k := d.keys[op.In.Key]
 	if k == nil {
 		if op.In.F == history.Read {
@@ -140,7 +172,7 @@ func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
 		return
 	}
 
-	answer := keyAnswer{op.Out.Value, op.Err}
+	answer := newKeyAnswer(op, err)
 	if isTombstone && (op.Outcome == history.OK || op.ErrKind == history.ValueUnreadable) {
 		d.sightings[answer.String()] = append(d.sightings[answer.String()], answer)
 	}
@@ -150,7 +182,7 @@ func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
 		d.addDelete(k, op)
 	case op.In.F == history.Read && k.mayBeDeleted():
 		d.addRead(k, op, err, isTombstone)
-	case op.Outcome == history.OK && (op.In.F == history.Write || op.Out.Swapped):
+	case hasWritten:
 		k.isDeleted = k.isDeleted && d.mayGoBack
 		k.declined = ""
 		clear(k.latest)
@@ -183,12 +215,16 @@ func (d *deleteTrial) addRead(k *deletedKey, op history.Op, err error, isTombsto
 
 	delete(k.latest, op.Node)
 	if isEmpty || isTombstone || isDeclined {
-		k.latest[op.Node] = keyAnswer{op.Out.Value, op.Err}
+		k.latest[op.Node] = newKeyAnswer(op, err)
 	}
 
 	if isEmpty && k.isDeleted {
 		k.wasEmpty = k.openDeletes == 0 // or a late delete may leave a new tombstone
-		d.hasEmptied = d.hasEmptied || !k.hasTombstone
+
+		// A delete that finds nothing may leave no tombstone, even in a store that keeps them.
+		if d.isWritten[op.In.Key] && !k.hasTombstone {
+			d.hasEmptied = true
+		}
 	}
 }
 

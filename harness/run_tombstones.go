@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -43,27 +45,49 @@ func (r *run) checkTombstones(ctx context.Context) error {
 func (d *deleteTrial) findDisputes() map[string]string {
 	disputes := map[string]string{}
 	for key, k := range d.keys {
-		// A follower that declines all reads says nothing about this key.
 		nodes := slices.DeleteFunc(slices.Sorted(maps.Keys(k.latest)), func(n history.NodeID) bool {
-			return k.latest[n].err != "" && !d.isServing[n]
+			return d.isRefusal(n, k.latest[n])
 		})
 
 		for i := 1; i < len(nodes); i++ {
 			a, b := k.latest[nodes[0]], k.latest[nodes[i]]
-			areErrors := a.err != "" && b.err != "" // their texts may name the node or the request
-			if a == b || areErrors {
+			if a.value == b.value && a.kind == b.kind && maskDetails(a.text, nodes) == maskDetails(b.text, nodes) {
 				continue
 			}
 
-			tombstone := b
-			if b == (keyAnswer{}) {
-				tombstone = a
+			tombstones := []keyAnswer{b}
+			switch {
+			case b == keyAnswer{}:
+				tombstones = []keyAnswer{a}
+			case a.err != "" && b.err != "":
+				tombstones = []keyAnswer{a, b}
 			}
 			disputes[key] = fmt.Sprintf("the nodes disagree about the deleted key %s. %s. %s returned %s, and %s returned %s",
-				key, d.adviseOn(tombstone), nodes[0], a, nodes[i], b)
+				key, d.adviseOn(tombstones...), nodes[0], a, nodes[i], b)
 		}
 	}
 	return disputes
+}
+
+// isRefusal reports whether n's answer is that of a follower which declines all reads, and so says nothing about the key.
+func (d *deleteTrial) isRefusal(n history.NodeID, a keyAnswer) bool {
+	if a.err == "" || a.kind.IsUnreadable() {
+		return false
+	}
+	return a.kind == history.NotLeader || !d.isServing[n]
+}
+
+// timeOrID matches a number, a time of day, or a long hexadecimal ID.
+var timeOrID = regexp.MustCompile(`\b[[:xdigit:]]{8,}(-[[:xdigit:]]+)*\b|\d+([.:]\d+)*`)
+
+// maskDetails returns the text of an answer without the parts that may differ between equal tombstones: the names of
+// nodes, times, and the IDs of requests.
+func maskDetails(text string, nodes []history.NodeID) string {
+	for _, n := range nodes {
+		name := regexp.MustCompile(`\b` + regexp.QuoteMeta(string(n)) + `\b`)
+		text = name.ReplaceAllString(text, "NODE")
+	}
+	return timeOrID.ReplaceAllString(strings.TrimSpace(text), "0")
 }
 
 // describeDoubt says why a tombstone may as well be a corrupt value, or returns "" if none may.
@@ -84,11 +108,23 @@ func (d *deleteTrial) describeDoubt() string {
 	return ""
 }
 
-// adviseOn returns the change to the description by which a tombstone reads as an empty key.
-func (d *deleteTrial) adviseOn(tombstone keyAnswer) string {
-	change := "class it `is: absent`"
-	if tombstone.err == "" && d.proposer != nil {
-		change = d.proposer.ProposeAbsent(tombstone.value)
+// adviseOn returns the changes to the description by which one or two tombstones read as an empty key.
+func (d *deleteTrial) adviseOn(tombstones ...keyAnswer) string {
+	var changes []string
+	for _, tombstone := range tombstones {
+		change := "add a rule with `is: absent`"
+		switch {
+		case tombstone.absentRule != "":
+			change = fmt.Sprintf("put %s first among the read's answers", tombstone.absentRule)
+		case tombstone.err == "" && d.proposer != nil:
+			change = d.proposer.ProposeAbsent(tombstone.value)
+		}
+		changes = append(changes, textfmt.Truncate(change, 300))
 	}
-	return "If the answer stands for a deleted key, " + textfmt.Truncate(change, 300)
+
+	condition := "If the answer stands for a deleted key, "
+	if len(tombstones) > 1 {
+		condition = "If both answers stand for a deleted key, "
+	}
+	return condition + strings.Join(slices.Compact(changes), ", and ")
 }

@@ -206,6 +206,17 @@ func TestAnswersWithTwoReadingsAreUnknownUntilALineSettlesThem(t *testing.T) {
 				return answerIf(200, fmt.Sprintf(`{"deleted_by": %q}`, r.node), isDeleted)(r)
 			}, unknown, namedRule, valid,
 		},
+		"tombstones name their node": {quirk: func(r oddRequest) (int, string) {
+			return answerIf(200, fmt.Sprintf("removed on %s at %d", r.node, r.deletedReads), isDeleted)(r)
+		}, want: valid},
+		"one node garbles its tombstones": {
+			func(r oddRequest) (int, string) {
+				if r.node == "c" {
+					return answerIf(200, "\x01~q", isDeleted)(r)
+				}
+				return answerIf(200, "removed", isDeleted)(r)
+			}, unknown, namedRule + ` first among the read's answers, and ` + namedRule, valid,
+		},
 		"a refused delete leaves garbage": {quirk: func(r oddRequest) (int, string) {
 			if r.method == http.MethodDelete {
 				return http.StatusForbidden, ""
@@ -223,8 +234,9 @@ func TestAnswersWithTwoReadingsAreUnknownUntilALineSettlesThem(t *testing.T) {
 
 			line := regexp.MustCompile(c.line).FindStringSubmatch(reason)
 			require.NotNil(t, line, reason)
-			code, reason = runOddStore(t, c.quirk, line[1])
-			require.Equal(t, c.settled.ExitCode(), code, "with %s: %s", line[1], reason)
+			added := strings.Join(line[1:], ", ")
+			code, reason = runOddStore(t, c.quirk, added)
+			require.Equal(t, c.settled.ExitCode(), code, "with %s: %s", added, reason)
 		})
 	}
 }
