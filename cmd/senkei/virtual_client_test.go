@@ -46,6 +46,7 @@ func TestAClientProgramFindsABugOfTheStore(t *testing.T) {
 func TestAFailureOfAClientProgramIsItsOwn(t *testing.T) {
 	s := newSimulator(t)
 	for defect, want := range map[string]string{
+		"panic": `ended without an answer, and said: panic: the client is confused`,
 		"block": `hung without asking the store, in main.misbehave \(.*client/main.go:\d+\)`,
 		"spin":  `ended in a loop that never blocks, in main.misbehave`,
 	} {
@@ -54,13 +55,6 @@ func TestAFailureOfAClientProgramIsItsOwn(t *testing.T) {
 		require.Regexp(t, want, out)
 		require.Contains(t, s.read(s.latest(), "history.jsonl"), `"error_kind":"client-failed"`)
 		require.NoFileExists(t, filepath.Join(s.latest(), "nodes", "client.log"))
-	}
-}
-
-func TestAClientProgramThatPanicsLeavesTheRunUnknown(t *testing.T) {
-	for _, runtime := range []string{"sim", "local"} {
-		out := oneLine(newSimulator(t).run(2, withClientProgram(runtime, "--nemesis=none", "--set=client_defect=panic")...))
-		require.Regexp(t, "client program crashed with .*the client is confused.*allow", out)
 	}
 }
 

@@ -297,7 +297,7 @@ func (r *Reporter) takeError(report stacktrace.Report) {
 	r.isCrashing = r.isCrashing || report.Scope != stacktrace.Handled
 
 	t := r.tally
-	isHarmless := r.isClient && !(isProgrammingError && report.Died())
+	isHarmless := r.isClient && (!isProgrammingError || report.Scope == stacktrace.Handled)
 	if isHarmless || report.IsListed(t.IsAllowed) {
 		return
 	}

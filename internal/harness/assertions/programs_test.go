@@ -77,6 +77,27 @@ func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
 	}
 }
 
+func TestAClientProgramRaisesADoubtOnlyIfItDiesOfAProgrammingError(t *testing.T) {
+	const inThread = "Exception in thread Thread-1:\n"
+	const trace = "Traceback (most recent call last):\n  File \"client.py\", line 9, in parse\n"
+	const inScript = "Traceback (most recent call last):\n  File \"client.py\", line 9, in <module>\n"
+	for output, isDoubted := range map[string]bool{
+		inThread + trace + "KeyError: 'value'\n":                              true,
+		inScript + "KeyError: 'value'\n":                                      true,
+		"panic: runtime error: index out of range [1] with length 1\n":        true,
+		trace + "KeyError: 'value'\n":                                         false,
+		inScript + "ConnectionRefusedError: [Errno 111] Connection refused\n": false,
+	} {
+		tally := newTestTally()
+		reporter := tally.NewReporter(true, io.Discard)
+		_, err := io.WriteString(reporter.NewStream(), output)
+		require.NoError(t, err)
+		reporter.Close()
+
+		require.Equal(t, isDoubted, strings.HasPrefix(tally.Checks().Doubt, "a client program crashed"), output)
+	}
+}
+
 func TestAProgramsFileIsFollowed(t *testing.T) {
 	tally, path := newTestTally(), filepath.Join(t.TempDir(), "assertions")
 	reporter := tally.NewReporter(true, io.Discard)
