@@ -38,8 +38,8 @@ type Options struct {
 	// SharedKeys makes each client of [Register] and its variants use all current keys, and not only that of its group.
 	// Each node is then asked to read and to write each key, so any two nodes can contradict each other.
 	SharedKeys bool
-	// Refill makes [Queue] add an element for each dequeue with an unknown outcome. Such a dequeue excuses the loss of any
-	// one element, so a few of them would otherwise excuse the loss of all.
+	// Refill makes [Queue] add an element for each dequeue with an unknown outcome, and keep a reserve in its first queue.
+	// Such a dequeue excuses the loss of any one element, so a few of them would otherwise excuse the loss of all.
 	Refill bool
 }
 

@@ -26,22 +26,33 @@ func Queue() Workload {
 
 			main := newElements(o, history.Enqueue, history.Dequeue, o.value)
 			if o.Refill {
-				newQueue := main.newGenerator
-				main.newGenerator = func() keyGenerator { return &refilledQueue{queue: newQueue()} }
+				newQueue, reserve := main.newGenerator, firstQueueReserve
+				main.newGenerator = func() keyGenerator {
+					q := &refilledQueue{queue: newQueue(), reserve: reserve}
+					reserve = 0
+					return q
+				}
 			}
 			return main.withFinalPhase(o, history.Input{F: last})
 		},
 	}
 }
 
+// firstQueueReserve is the number of elements that the first queue of a run keeps. It exceeds the unanswered dequeues of an
+// outage, so these cannot excuse the loss of the whole queue. The other queues often run empty, which shows other bugs.
+const firstQueueReserve = 32
+
 // refilledQueue implements [Options.Refill] for the generator of one queue.
 //
-// While elements are owed, it holds back dequeues for as long as enqueues succeed. If those do not, the queue may be full, or
-// a node may serve only dequeues, so dequeues must go on. They back off while they get no answer either, because each
-// then excuses another loss.
+// While elements are owed or the reserve is short, it holds back dequeues for as long as enqueues succeed. If those do not,
+// the queue may be full, or a node may serve only dequeues, so dequeues must go on. They back off while they get no answer
+// either, because each then excuses another loss.
 type refilledQueue struct {
 	queue keyGenerator
 	owed  int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
+
+	length  int // the acknowledged enqueues, less the dequeues that took an element or may have
+	reserve int // the least length to keep
 
 	misses  int // the enqueues in a row that were not acknowledged
 	backoff int // a dequeue is sent once misses exceeds this
@@ -51,7 +62,8 @@ type refilledQueue struct {
 const dequeueBackoffMax = 31
 
 func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
-	if q.owed > 0 && q.misses <= q.backoff {
+	needsElements := q.owed > 0 || q.reserve > max(0, q.length)
+	if needsElements && q.misses <= q.backoff {
 		readShare = noReads
 	}
 
@@ -68,12 +80,18 @@ func (q *refilledQueue) done(op history.Op) {
 	switch {
 	case op.In.F == history.Dequeue && op.Outcome == history.Unknown:
 		q.owed++
+		q.length--
 		q.backoff = min(2*q.backoff+1, dequeueBackoffMax)
 	case op.In.F == history.Dequeue && op.Outcome == history.OK:
 		q.backoff = 0
+		if op.Out.Value != history.Absent {
+			q.length--
+		}
 	case op.In.F == history.Enqueue && op.Outcome == history.OK:
 		q.owed, q.misses = max(0, q.owed-1), 0
+		q.length++
 	case op.In.F == history.Enqueue:
 		q.misses++
+		q.reserve = min(q.reserve, q.length/2) // the queue may be full
 	}
 }

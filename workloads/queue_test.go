@@ -10,6 +10,56 @@ import (
 	"senkei/history"
 )
 
+const opsPerQueue = 100
+
+// dequeuer is a client of the queue workload that by itself would only dequeue.
+type dequeuer struct {
+	generator Generator
+	view      View
+}
+
+func newDequeuer(refill bool) *dequeuer {
+	options := Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: opsPerQueue, Reads: 1, Refill: refill}
+	return &dequeuer{Queue().Phases(options).Main, View{Free: []Client{{}}, Rand: rand.New(rand.NewPCG(1, 1))}}
+}
+
+func (d *dequeuer) next() history.Input {
+	d.view.Now += time.Minute // past any back-off
+	return d.generator.Next(d.view).Input
+}
+
+func (d *dequeuer) done(in history.Input, outcome history.Outcome) {
+	d.generator.Done(history.Op{In: in, Out: history.Output{Value: "1"}, Outcome: outcome, End: d.view.Now})
+}
+
+func TestOnlyTheFirstQueueKeepsAReserve(t *testing.T) {
+	// fill plays two queues that refuse elements beyond a capacity. It returns their last lengths, and the refusals.
+	fill := func(capacity int) (lengths map[string]int, refusals int) {
+		c, lengths := newDequeuer(true), map[string]int{}
+		for range 2 * opsPerQueue {
+			in, outcome := c.next(), history.OK
+			switch {
+			case in.F == history.Dequeue:
+				lengths[in.Key] = max(0, lengths[in.Key]-1)
+			case lengths[in.Key] < capacity:
+				lengths[in.Key]++
+			default:
+				outcome = history.Failed
+				refusals++
+			}
+			c.done(in, outcome)
+		}
+		return lengths, refusals
+	}
+
+	lengths, _ := fill(1000)
+	require.InDelta(t, firstQueueReserve, lengths["k1"], 1)
+	require.Zero(t, lengths["k2"])
+
+	_, refusals := fill(10)
+	require.Equal(t, 1, refusals, "a bounded queue is not kept full")
+}
+
 func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 	for _, test := range []struct {
 		name     string
@@ -28,25 +78,22 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			// By themselves, these clients would only dequeue.
-			g := Queue().Phases(Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: 100, Reads: 1, Refill: test.refill}).Main
-			view := View{Free: []Client{{}}, Rand: rand.New(rand.NewPCG(1, 1))}
-			next := func() history.Input {
-				view.Now += time.Minute // past any back-off
-				return g.Next(view).Input
+			c := newDequeuer(test.refill)
+			for range opsPerQueue { // the first queue also keeps a reserve
+				c.done(c.next(), history.OK)
 			}
 
-			for _, in := range []history.Input{next(), next(), next()} {
-				g.Done(history.Op{In: in, Outcome: test.dequeue, End: view.Now})
+			for _, in := range []history.Input{c.next(), c.next(), c.next()} {
+				c.done(in, test.dequeue)
 			}
 
 			enqueued := 0
-			for in := next(); in.F == history.Enqueue; in = next() {
+			for in := c.next(); in.F == history.Enqueue; in = c.next() {
 				outcome := history.OK
 				if enqueued < len(test.enqueues) {
 					outcome = test.enqueues[enqueued]
 				}
-				g.Done(history.Op{In: in, Outcome: outcome, End: view.Now})
+				c.done(in, outcome)
 				enqueued++
 			}
 			require.Equal(t, test.want, enqueued)
