@@ -141,6 +141,7 @@ func (p *programInstance) exitError(when string) error {
 		return programFailure{fmt.Errorf("the client program wrote a line of more than %d MiB", maxResponseBytes>>20)}
 	}
 
+	p.reporter.NoteExit()
 	return programFailure{errors.New("the client program ended " + when + p.lastWords())}
 }
 

@@ -95,7 +95,8 @@ type Reporter struct {
 	modified   time.Time // the file's time at the latest look
 	overwrites int
 
-	isCrashing bool // the process has printed the death of one of its parts
+	isCrashing bool               // the process has printed the death of one of its parts
+	lastError  *stacktrace.Report // a client program's latest error, if only its exit can show that it was not handled
 }
 
 // NewReporter returns the reporter for a process that is about to start. log receives the lines of the process's
@@ -288,19 +289,48 @@ func (r *Reporter) fail(check cluster.FailedCheck) {
 // The exit status of a workload program does not show that one of its threads, tasks or children has died, but their
 // checks have not run. Neither has a check that a programming error has interrupted, even if the program caught that.
 //
-// A client program has no checks to miss. But if it dies of a programming error, a corrupt answer may be the cause.
+// A client program has no checks to miss. But if it dies of anything but a network error, a corrupt answer may be the cause.
 func (r *Reporter) takeError(report stacktrace.Report) {
-	isProgrammingError := report.Cause == stacktrace.Bug || report.Cause == stacktrace.Assertion
-	if report.Scope == stacktrace.Handled && !isProgrammingError {
-		return
-	}
-	r.isCrashing = r.isCrashing || report.Scope != stacktrace.Handled
+	isHandled := report.Scope == stacktrace.Handled
+	r.isCrashing = r.isCrashing || !isHandled
 
+	switch {
+	case !r.isClient:
+		if !isHandled || isProgrammingError(report) {
+			r.countError(report)
+		}
+	case isHandled || report.Cause == stacktrace.Network:
+		r.lastError = nil
+	case report.MayBeHandled:
+		r.lastError = &report
+	default:
+		r.countError(report)
+	}
+}
+
+// NoteExit records that a client program has ended by itself, so that it has not handled its last error. The reporter must
+// be closed.
+func (r *Reporter) NoteExit() {
+	r.tally.mu.Lock()
+	defer r.tally.mu.Unlock()
+
+	if r.lastError != nil {
+		r.countError(*r.lastError)
+		r.lastError = nil
+	}
+}
+
+func isProgrammingError(report stacktrace.Report) bool {
+	return report.Cause == stacktrace.Bug || report.Cause == stacktrace.Assertion
+}
+
+// countError adds an error to the doubts, unless logs.allow lists it.
+func (r *Reporter) countError(report stacktrace.Report) {
 	t := r.tally
-	isHarmless := r.isClient && (!isProgrammingError || report.Scope == stacktrace.Handled)
-	if isHarmless || report.IsListed(t.IsAllowed) {
+	if report.IsListed(t.IsAllowed) {
 		return
 	}
+
 	t.errors.Add(report.Pattern(t.Mask))
 	if t.errors.Count > 1 {
 		return
@@ -313,7 +343,7 @@ func (r *Reporter) takeError(report stacktrace.Report) {
 		t.firstError = "a client program crashed with " + line + " (see clients.log), perhaps at a corrupt answer"
 	case report.Died():
 		t.firstError = "the workload program had a thread, task or child that crashed with " + line + consequence
-	case isProgrammingError:
+	case isProgrammingError(report):
 		t.firstError = "the workload program printed the error " + line + consequence
 	default:
 		t.firstError = "the workload program printed " + line + " as it would for a task or a child that died" + consequence

@@ -77,24 +77,38 @@ func TestAProgramsUnclearReportIsADoubt(t *testing.T) {
 	}
 }
 
-func TestAClientProgramRaisesADoubtOnlyIfItDiesOfAProgrammingError(t *testing.T) {
+func TestAClientProgramRaisesADoubtIfItDiesOfAnythingButANetworkError(t *testing.T) {
 	const inThread = "Exception in thread Thread-1:\n"
 	const trace = "Traceback (most recent call last):\n  File \"client.py\", line 9, in parse\n"
 	const inScript = "Traceback (most recent call last):\n  File \"client.py\", line 9, in <module>\n"
-	for output, isDoubted := range map[string]bool{
-		inThread + trace + "KeyError: 'value'\n":                              true,
-		inScript + "KeyError: 'value'\n":                                      true,
-		"panic: runtime error: index out of range [1] with length 1\n":        true,
-		trace + "KeyError: 'value'\n":                                         false,
-		inScript + "ConnectionRefusedError: [Errno 111] Connection refused\n": false,
+	const corrupt = inScript + "json.decoder.JSONDecodeError: Extra data: line 1 column 3 (char 2)\n"
+	const refused = inScript + "ConnectionRefusedError: [Errno 111] Connection refused\n"
+
+	for _, c := range []struct {
+		output           string
+		exits, isDoubted bool
+	}{
+		{output: inThread + trace + "KeyError: 'value'\n", isDoubted: true},
+		{output: inScript + "KeyError: 'value'\n", exits: true, isDoubted: true},
+		{output: corrupt, exits: true, isDoubted: true},
+		{output: "panic: runtime error: index out of range [1] with length 1\n", exits: true, isDoubted: true},
+		{output: "panic: invalid character 'x' after top-level value\n", exits: true, isDoubted: true},
+		{output: trace + "KeyError: 'value'\n"},
+		{output: corrupt},
+		{output: refused, exits: true},
+		{output: corrupt + "trying again\n" + refused, exits: true},
+		{output: "panic: dial tcp 127.0.0.1:1: connect: connection refused\n", exits: true},
 	} {
 		tally := newTestTally()
 		reporter := tally.NewReporter(true, io.Discard)
-		_, err := io.WriteString(reporter.NewStream(), output)
+		_, err := io.WriteString(reporter.NewStream(), c.output)
 		require.NoError(t, err)
 		reporter.Close()
+		if c.exits {
+			reporter.NoteExit()
+		}
 
-		require.Equal(t, isDoubted, strings.HasPrefix(tally.Checks().Doubt, "a client program crashed"), output)
+		require.Equal(t, c.isDoubted, strings.HasPrefix(tally.Checks().Doubt, "a client program crashed"), c.output)
 	}
 }
 
