@@ -147,9 +147,9 @@ func (p *progress) logsShowCrash(dir Dir, offsets map[history.NodeID]int64) bool
 		return false
 	}
 	return slices.ContainsFunc(p.run.test.Nodes, func(n history.NodeID) bool {
-		fatalLine, last, err := nodelog.FindFatal(dir.files(), n, offsets[n], allowed...)
+		found, last, err := nodelog.HasFatal(dir.files(), n, offsets[n], allowed)
 		offsets[n] = last
-		return err == nil && fatalLine != ""
+		return err == nil && found
 	})
 }
 

@@ -61,7 +61,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		ended.SendsDeletes = slices.Contains(slices.Concat(p.Workload.Functions, t.With), history.Delete)
 	}
 
-	if !ended.ReportsSnapshots && nodelog.InstalledSnapshot.Find(r.dir.files(), t.Nodes, nil) != "" {
+	if !ended.ReportsSnapshots && nodelog.InstalledSnapshot.InLogs(r.dir.files(), t.Nodes) {
 		ended.Snapshots = 1 // at least
 	}
 	if r.successes.mayHaveTaken {

@@ -63,7 +63,7 @@ func (l Logs) findDeath(source history.NodeID, last bool, wanted func(line strin
 	mask := l.Dir.Masker()
 	number := 0
 	inStack := false
-	_ = eachLineAt(l.Dir, source, 0, func(line string, _ int64) bool { // an unreadable log is skipped
+	_ = eachLineOf(l.Dir.NodeLog(source), func(line string, _ int64) bool { // an unreadable log is skipped
 		number++
 		if (last || !found) && wanted(logline.Plain(line)) {
 			text := clean(mask, line, longRunesMax)

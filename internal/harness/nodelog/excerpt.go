@@ -72,7 +72,7 @@ func Before(dir rundir.Dir, nodes []history.NodeID, run Interval, until time.Tim
 	var all []string
 	for _, n := range nodes {
 		var lines []string
-		_ = eachLine(dir, n, 0, func(line string) bool { // an unreadable log is skipped
+		_ = eachLine(dir, n, func(line string) bool { // an unreadable log is skipped
 			at, known := parseTimestamp(line, run)
 			if known && at.After(until) {
 				return false

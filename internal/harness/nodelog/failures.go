@@ -8,8 +8,8 @@ import (
 	"senkei/internal/harness/rundir"
 )
 
-// This file lists all failures in a log, of which Find and FindFatal return the first. Those report a log that cannot
-// be read.
+// This file lists all failures in a log, of which a verdict quotes the first. [Find] and [EachError] report a log that
+// cannot be read.
 
 // tracebackLinesMax is how far behind a panic its function is looked for.
 const tracebackLinesMax = 100
@@ -30,7 +30,7 @@ func EachFatal(dir rundir.Dir, n history.NodeID, allowed Patterns, do func(line,
 		crash = nil
 		return len(lines) == 0 || do(quote(dir, lines[0]), panicFunction(strings.Join(lines, "\n")))
 	}
-	_ = eachLineAt(dir, n, 0, func(line string, _ int64) bool {
+	_ = eachLineOf(dir.NodeLog(n), func(line string, _ int64) bool {
 		begins := IsFatal(line) && !allowed.Match(line)
 		if (begins || len(crash) == tracebackLinesMax) && !flush() {
 			return false

@@ -37,16 +37,9 @@ func clean(mask func(string) string, line string, maxRunes int) string {
 	return strings.Clone(textfmt.Truncate(mask(logline.Plain(line)), maxRunes))
 }
 
-// eachLine calls "do" for each line of a node's log, until "do" returns false. It starts reading at the byte
-// offset "from", and stops at logBytesMax.
-func eachLine(dir rundir.Dir, n history.NodeID, from int64, do func(line string) bool) error {
-	return eachLineAt(dir, n, from, func(line string, offset int64) bool { return offset < logBytesMax && do(line) })
-}
-
-// eachLineAt is like eachLine, but reads to the end of the log, and also passes the byte offset at which the line
-// starts. Of a line that is longer than logLineBytesMax, it passes the beginning.
-func eachLineAt(dir rundir.Dir, n history.NodeID, from int64, do func(line string, offset int64) bool) error {
-	return eachLineOf(dir.NodeLog(n), from, do)
+// eachLine calls do for each line of a node's log, until do returns false. It stops at logBytesMax.
+func eachLine(dir rundir.Dir, n history.NodeID, do func(line string) bool) error {
+	return eachLineOf(dir.NodeLog(n), func(line string, offset int64) bool { return offset < logBytesMax && do(line) })
 }
 
 // eachWholeLine is like eachLine, for the searches on which a verdict rests. It reads the whole log, and cuts only the lines
@@ -57,8 +50,10 @@ func eachWholeLine(dir rundir.Dir, n history.NodeID, do func(line string) bool) 
 	})
 }
 
-func eachLineOf(path string, from int64, do func(line string, offset int64) bool) error {
-	return eachBlockOf(path, from, func(block string, offset int64) bool { return eachLineIn(block, offset, do) })
+// eachLineOf is like eachLine, but reads the file at path to its end, and also passes the byte offset at which the line
+// starts. Of a line that is longer than logLineBytesMax, it passes the beginning.
+func eachLineOf(path string, do func(line string, offset int64) bool) error {
+	return eachBlockOf(path, 0, func(block string, offset int64) bool { return eachLineIn(block, offset, do) })
 }
 
 // eachLineIn calls do with each line of a block that begins at the given offset. It reports false as soon as do does.

@@ -60,19 +60,14 @@ func Find(dir rundir.Dir, n history.NodeID, wanted, allowed Patterns) (descripti
 	err = eachWholeLine(dir, n, func(text string) bool {
 		number++
 		if wanted.Match(text) && !allowed.Match(text) {
-			description = describeLine(dir, n, text, number)
+			description = placeLine(n, quote(dir, text), number)
 		}
 		return description == ""
 	})
 	return description, err
 }
 
-// describeLine quotes a line of a node's log, and says where the line is.
-func describeLine(dir rundir.Dir, n history.NodeID, text string, number int) string {
-	return placeLine(n, quote(dir, text), number)
-}
-
-// placeLine is like describeLine, for a text that has no secrets.
+// placeLine quotes a line of a node's log, and says where the line is. Its text must have no secrets.
 func placeLine(n history.NodeID, text string, number int) string {
 	return fmt.Sprintf("%s in line %d of %s", textfmt.Quote(text), number, path.Base(relativePath(n)))
 }

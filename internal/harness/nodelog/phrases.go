@@ -35,14 +35,13 @@ func (p Phrases) In(log string) bool {
 	return slices.ContainsFunc(p, func(phrase string) bool { return strings.Contains(log, phrase) })
 }
 
-// Find returns a clause that quotes the first line with one of the phrases, such as `n2 logged "…" in line 7 of
-// n2.log`, or "". It skips the lines that match a pattern in allowed, and the logs that it cannot read.
-func (p Phrases) Find(dir rundir.Dir, nodes []history.NodeID, allowed Patterns) string {
-	for _, n := range nodes {
-		found, _, _ := findLine(dir, n, 0, p.In, func(line string) bool { return p.In(line) && !allowed.Match(line) })
-		if found != "" {
-			return string(n) + " logged " + found
-		}
-	}
-	return ""
+// InLogs reports whether one of the nodes has logged one of the phrases.
+func (p Phrases) InLogs(dir rundir.Dir, nodes []history.NodeID) bool {
+	return slices.ContainsFunc(nodes, func(n history.NodeID) (found bool) {
+		_ = eachBlockOf(dir.NodeLog(n), 0, func(block string, _ int64) bool { // an unreadable log is skipped
+			found = p.In(block)
+			return !found
+		})
+		return found
+	})
 }

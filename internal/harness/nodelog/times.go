@@ -106,7 +106,7 @@ const clientHost = "client"
 func (l Logs) Each(ctx context.Context, do func(Line)) {
 	mask := l.Dir.Masker()
 	numbers := map[history.NodeID]int{}
-	err := eachLineOf(l.Dir.MergedLog(), 0, func(line string, _ int64) bool {
+	err := eachLineOf(l.Dir.MergedLog(), func(line string, _ int64) bool {
 		stamp, rest, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
 		name, text, _ := strings.Cut(rest, "  ")
 		node := history.NodeID(name)
@@ -126,7 +126,7 @@ func (l Logs) Each(ctx context.Context, do func(Line)) {
 	marks := l.readMarks()
 	for _, source := range slices.Sorted(maps.Keys(marks)) {
 		clock := lineClock{Logs: l, marks: marks[source]}
-		_ = eachLineAt(l.Dir, source, 0, func(text string, offset int64) bool {
+		_ = eachLineOf(l.Dir.NodeLog(source), func(text string, offset int64) bool {
 			numbers[source]++
 			if clock.advance(text, offset) {
 				do(Line{clock.at, source, numbers[source], len(clock.marks) > 0, text, mask})

@@ -29,14 +29,12 @@ type trimLimits struct {
 	searched int64 // how far one trimming looks for evidence, since a node may write faster than it is read
 }
 
-// A Trimmer removes the middle of a long log. It spares the first crashes there and the first sign of a [Shortage], with
-// the lines around them, because a verdict may rest on them.
+// A Trimmer removes the middle of a long log. It spares the first crashes there, with the lines around them, because a
+// verdict may rest on them.
 type Trimmer struct {
 	path   string
 	limits trimLimits
-
-	spared      int64 // the offset up to which the log is final; 0 before the first trimming
-	hasShortage bool  // the evidence includes a sign of a shortage
+	spared int64 // the offset up to which the log is final; 0 before the first trimming
 }
 
 // NewTrimmer returns a Trimmer for the log at path, whose writers must have opened it for appending.
@@ -93,15 +91,14 @@ func (t *Trimmer) findEvidence(ctx context.Context, middle io.Reader) (evidence 
 		}
 
 		isFatal := hasFatalLine(block)
-		isShortage := !t.hasShortage && Shortage.In(block)
-		if !inCrash && (isFatal || isShortage) {
+		if isFatal && !inCrash {
 			evidence = append(evidence, trimNotice...)
 		}
-		if inCrash || isFatal || isShortage {
+		if isFatal || inCrash {
 			evidence = append(evidence, block...)
 		}
 
-		inCrash, t.hasShortage = isFatal, t.hasShortage || isShortage
+		inCrash = isFatal
 		return true
 	})
 	return evidence, errors.Join(err, ctx.Err())

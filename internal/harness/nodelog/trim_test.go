@@ -44,8 +44,8 @@ func (l floodedLog) add(text string) string {
 	return string(log)
 }
 
-func (l floodedLog) fatalLine() string {
-	found, _, err := FindFatal(l.dir, "n1", 0)
+func (l floodedLog) hasFatalLine() bool {
+	found, _, err := HasFatal(l.dir, "n1", 0, nil)
 	require.NoError(l.t, err)
 	return found
 }
@@ -60,20 +60,19 @@ func TestAShortLogIsNotTrimmed(t *testing.T) {
 func TestATrimmedLogKeepsItsEndsAndItsEvidence(t *testing.T) {
 	const crash = "panic: no vote\n\ngoroutine 1 [running]:\nmain.vote()\n"
 	l := newFloodedLog(t)
-	l.add("started\n" + flood + crash + flood + "accept: too many open files\n" + flood)
+	l.add("started\n" + flood + crash + flood)
 	l.add(flood)
 	log := l.add(flood + "last ")
 	require.True(t, strings.HasPrefix(log, "started\n"))
 	require.Contains(t, log, crash)
-	require.Contains(t, l.fatalLine(), "panic: no vote")
-	require.NotEmpty(t, Shortage.Find(l.dir, []history.NodeID{"n1"}, nil))
+	require.True(t, l.hasFatalLine())
 
 	l.add("words\n")
 	require.Equal(t, []string{"the last line of n1's log: last words"}, LastLines(l.dir, []history.NodeID{"n1"}))
 }
 
 func TestFloodsOfEvidenceAndEndlessLinesAreTrimmedToo(t *testing.T) {
-	for _, unit := range []string{"panic: again\n", "too many open files\n", "x"} {
+	for _, unit := range []string{"panic: again\n", "x"} {
 		l := newFloodedLog(t)
 		for range 30 {
 			l.add(strings.Repeat(unit, 20_000/len(unit)))
@@ -86,7 +85,7 @@ func TestTrimmingMakesNoCrashOfHalfALine(t *testing.T) {
 	for shift := range len(line) {
 		l := newFloodedLog(t)
 		l.add(strings.Repeat("\n", shift) + strings.Repeat(line, 500) + strings.Repeat("\n", shift))
-		require.Empty(t, l.fatalLine())
+		require.False(t, l.hasFatalLine())
 	}
 }
 

@@ -17,7 +17,7 @@ func Version(dir rundir.Dir, nodes []history.NodeID, system string) string {
 	patterns := compileVersionPatterns(family)
 	for _, n := range nodes {
 		version, left := "", versionLines
-		_ = eachLine(dir, n, 0, func(line string) bool { // an unreadable log is skipped
+		_ = eachLine(dir, n, func(line string) bool { // an unreadable log is skipped
 			version, left = versionIn(line, patterns), left-1
 			return version == "" && left > 0
 		})
