@@ -27,6 +27,7 @@ type figures struct {
 	malformed tally                  // operations whose reply broke the protocol
 	set       *converge.SetStats     // nil unless the workload has a set
 	counter   *converge.CounterStats // nil unless it has a counter
+	stalls    stallSummary
 }
 
 // tally counts operations by outcome. A compare-and-set that did not swap counts as failed.
@@ -65,7 +66,7 @@ func (f figures) perOperation(messages int) float64 {
 }
 
 func (j judgement) measure() figures {
-	f := figures{byFunc: map[history.Func]*tally{}}
+	f := figures{byFunc: map[history.Func]*tally{}, stalls: j.summarizeStalls()}
 	for _, function := range j.workload.Functions {
 		f.byFunc[function] = &tally{}
 	}
@@ -105,9 +106,9 @@ func (j judgement) checkFigures(f figures) []checker.Verdict {
 			textfmt.Count(f.malformed.total(), "operation"), textfmt.Sentence(checker.Cause(f.malformed.firstError)))
 		all = append(all, checker.Verdict{Property: "well-formed replies", Summary: checker.NothingProved, Reason: reason})
 	}
-	if _, sentence := j.describeStalls(); sentence != "" {
+	if f.stalls.text != "" {
 		all = append(all, checker.Verdict{
-			Property: "every node serves", Kind: nodeStalled, Summary: checker.NothingProved, Reason: sentence,
+			Property: "every node serves", Kind: nodeStalled, Summary: checker.NothingProved, Reason: f.stalls.text,
 		})
 	}
 

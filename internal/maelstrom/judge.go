@@ -73,7 +73,7 @@ func (j judgement) annotate(ctx context.Context, f figures, r *harness.Result, l
 		r.Consistency = nil // echoes are recorded as reads, but there is no register
 	}
 	r.Figures = j.gradedFigures(f)
-	j.explainStalls(r)
+	j.explainStalls(f.stalls, r)
 	if core := checker.CoreOf(r.Checks.Evidence); core == nil {
 		if err, _ := judge.Await(ctx, j.saveOpeningTrace); err != nil {
 			return err

@@ -66,16 +66,20 @@ func (j judgement) findStalls() (stalls []stall) {
 	return stalls
 }
 
-// describeStalls returns the node that stopped serving first, and sentences on all such nodes. They are empty if every
-// node served.
-func (j judgement) describeStalls() (first history.NodeID, sentence string) {
+// stallSummary describes the stalls of a run. The zero value says that every node served.
+type stallSummary struct {
+	first history.NodeID // the node that stopped serving first
+	text  string         // sentences on all such nodes
+}
+
+func (j judgement) summarizeStalls() stallSummary {
 	stalls := j.findStalls()
 	if len(stalls) == 0 {
-		return "", ""
+		return stallSummary{}
 	}
 
 	s := slices.MinFunc(stalls, func(a, b stall) int { return a.first.Invoke - b.first.Invoke })
-	sentence = s.describe(j.workload.HasFinalReads())
+	text := s.describe(j.workload.HasFinalReads())
 	var others []string
 	for _, other := range stalls {
 		if other.node != s.node {
@@ -83,28 +87,28 @@ func (j judgement) describeStalls() (first history.NodeID, sentence string) {
 		}
 	}
 	if len(others) > 0 {
-		sentence += fmt.Sprintf(" The last requests to %s came to nothing too.",
+		text += fmt.Sprintf(" The last requests to %s came to nothing too.",
 			textfmt.JoinFirst(others, listedNodesMax))
 	}
-	return s.node, sentence + " If a node only needs more time, raise --settle. If it does not serve by design, let it reply with error 11."
+	text += " If a node only needs more time, raise --settle. If it does not serve by design, let it reply with error 11."
+	return stallSummary{first: s.node, text: text}
 }
 
 // explainStalls tells of the nodes that stopped serving. If the verdict is unknown, that replaces its reason, which may
 // name only a symptom.
-func (j judgement) explainStalls(r *harness.Result) {
-	node, sentence := j.describeStalls()
-	if sentence == "" {
+func (j judgement) explainStalls(stalls stallSummary, r *harness.Result) {
+	if stalls.text == "" {
 		return
 	}
 
 	if r.Checks.Status == checker.Unknown && !j.wasCutShort() && (j.workload.HasFinalReads() || r.Checks.Kind == nodeStalled) {
-		r.Reason, r.Checks.Reason = sentence, sentence
+		r.Reason, r.Checks.Reason = stalls.text, stalls.text
 		r.Notes = append(r.Notes, "Maelstrom may pass such a run, because it ignores final requests that fail.")
 	} else {
-		r.Notes = append(r.Notes, "Warning: "+sentence)
+		r.Notes = append(r.Notes, "Warning: "+stalls.text)
 	}
-	if line := lastLogLine(j.dir, node); line != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("The log of %s, nodes/%[1]s.log, ends with: %s", node, line))
+	if line := lastLogLine(j.dir, stalls.first); line != "" {
+		r.Notes = append(r.Notes, fmt.Sprintf("The log of %s, nodes/%[1]s.log, ends with: %s", stalls.first, line))
 	}
 }
 
