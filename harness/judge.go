@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"syscall"
 
 	"senkei/checker"
@@ -86,7 +87,7 @@ func JudgeWith(ctx context.Context, dir Dir, w workloads.Workload, o JudgeOption
 
 	// Choose the checks that apply to this run.
 	t.Outages = outagesOf(t)
-	j := &runJudge{JudgeOptions: o, dir: dir, test: t, workload: t.adaptWorkload(w)}
+	j := newRunJudge(dir, t, w, o)
 	j.properties, err = propertiesOf(dir.recorded(t, j.workload), o.Properties)
 	if err != nil {
 		return Result{}, err
@@ -135,10 +136,19 @@ type runJudge struct {
 	test       Test
 	workload   workloads.Workload // adapted to the test
 	properties []checker.Property
+	// readProbe returns the operations of the probe after the faults, which must not be modified. It reads their file once.
+	readProbe func() (history.History, error)
 
 	byKey        checker.Verdict // on the workload's property, as far as the store promises it; set by check
 	wrongAnswers wrongAnswers    // set by check
 	result       Result          // begun by check, and completed by write
+}
+
+func newRunJudge(dir Dir, t Test, w workloads.Workload, o JudgeOptions) *runJudge {
+	return &runJudge{
+		JudgeOptions: o, dir: dir, test: t, workload: t.adaptWorkload(w),
+		readProbe: sync.OnceValues(func() (history.History, error) { return history.ReadFile(dir.files().Probe()) }),
+	}
 }
 
 // needsWholeHistory reports whether a long history must be held in memory instead of being streamed. The

@@ -13,7 +13,6 @@ import (
 	"senkei/internal/check/election"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/replicas"
-	"senkei/internal/harness/recovery"
 )
 
 // This file has the checks whose facts have two readings: the store is broken, or its description lacks a line. Each leaves
@@ -32,7 +31,7 @@ func misunderstood(reason string, remedy checker.Remedy) checker.Verdict {
 func (j *runJudge) addAnswerCheck(others []checker.Verdict, h *judge.History) []checker.Verdict {
 	reason := h.Evidence.Unreadable()
 	if reason == "" {
-		probe, _ := history.ReadFile(j.dir.files().Probe()) // checkProbeAnswers reports an error
+		probe, _ := j.readProbe() // checkProbeAnswers reports an error
 		reason = judge.Hold(probe).Evidence.Unreadable()
 	}
 
@@ -76,20 +75,12 @@ func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *judge.History) (_ 
 	reason := fmt.Sprintf("the store returned each value as a quoted string, such as %s for %s (if it keeps its values as "+
 		"strings, add `as: text` to each rule that has a `value`, or let the client program parse them)",
 		textfmt.Truncate(string(example), 40), textfmt.Truncate(text, 40))
-	parts := []checker.Verdict{misunderstood(reason, "")}
-	for _, v := range run.Parts {
-		if slices.Contains(valueFreeViolations, v.Kind) {
-			parts = append(parts, v)
-		}
-	}
-	return checker.Merge(run.Property, parts...), true
+	needsValues := func(v checker.Verdict) bool { return !slices.Contains(valueFreeViolations, v.Kind) }
+	return replaceParts(run, needsValues, misunderstood(reason, "")), true
 }
 
 // valueFreeViolations lists the kinds of violation that do not depend on what reads return.
-var valueFreeViolations = []checker.Kind{
-	recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine, election.SharedTermKind,
-	failedProgramCheck, replicas.Diverged,
-}
+var valueFreeViolations = slices.Concat(nodeFailures, []checker.Kind{election.SharedTermKind, failedProgramCheck, replicas.Diverged})
 
 // findQuotedValues reports whether the store has returned values, and each was a string that holds the JSON of a written
 // value. It returns one of them. If areSums is set, any number counts as written.

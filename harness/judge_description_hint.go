@@ -98,11 +98,16 @@ func (t Test) checkCommand() string {
 
 // isViolatedWithoutFaults reports whether v, or a part of it, blames an operation that ended before all faults.
 func isViolatedWithoutFaults(v checker.Verdict, faults []history.Span) bool {
+	return HasCulprit(v, func(op history.Op) bool { return len(faults) == 0 || op.Complete < faults[0].From })
+}
+
+// HasCulprit reports whether a violation in v, or in a part of it, blames an operation that is wanted.
+func HasCulprit(v checker.Verdict, isWanted func(history.Op) bool) bool {
 	if v.Status != checker.Invalid {
 		return false
 	}
-	if core := checker.CoreOf(v.Evidence); core != nil && (len(faults) == 0 || core.Culprit.Complete < faults[0].From) {
+	if core := checker.CoreOf(v.Evidence); core != nil && isWanted(core.Culprit) {
 		return true
 	}
-	return slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return isViolatedWithoutFaults(part, faults) })
+	return slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return HasCulprit(part, isWanted) })
 }

@@ -199,8 +199,7 @@ func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
 			exits[exit.Node] = lineOf(exit)
 		}
 	}
-	allowed, _ := nodelog.Compile(j.test.Logs.Allow) // the checks have reported a bad pattern
-	f.Deaths = j.logs().Deaths(ctx, exits, allowed)
+	f.Deaths = j.logs().Deaths(ctx, exits, j.test.allowedLines())
 }
 
 // windowOf dates a failure that has no operations as its proof. It returns nil if it cannot.
@@ -233,7 +232,7 @@ func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []fac
 // firstForbiddenLine returns the time of the line that [Recorded.checkLines] reports, or 0.
 func (j *runJudge) firstForbiddenLine(ctx context.Context) time.Duration {
 	forbidden, _ := nodelog.Compile(j.test.Logs.Fail) // the check has compiled them
-	allowed, _ := nodelog.Compile(j.test.Logs.Allow)
+	allowed := j.test.allowedLines()
 	for _, n := range j.test.Nodes {
 		if line, _ := nodelog.Find(j.dir.files(), n, forbidden, allowed); line != "" {
 			return j.logs().FirstMatch(ctx, n, forbidden, allowed)

@@ -89,6 +89,12 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 	}
 }
 
+// allowedLines returns the patterns of logs.allow. noCrashes reports a bad one.
+func (t Test) allowedLines() nodelog.Patterns {
+	allowed, _ := nodelog.Compile(t.Logs.Allow)
+	return allowed
+}
+
 // checkLines searches the nodes' logs for forbidden lines. A line is forbidden if it matches a pattern in
 // forbidden, unless it also matches one in allowed.
 //

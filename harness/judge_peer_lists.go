@@ -3,12 +3,10 @@ package harness
 import (
 	"context"
 	"slices"
-	"time"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/recovery"
 	"senkei/internal/harness/traits"
 )
 
@@ -40,8 +38,8 @@ const (
 	PeerListsCleared PeerListTrial = "cleared" // without faults, it passes with different lists, or fails with one too
 )
 
-// nodeFailures lists the kinds of violation that a node commits on its own, whatever it knows of its peers.
-var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine, assertions.Failed}
+// peerFreeViolations lists the kinds of violation that a node commits whatever it knows of its peers.
+var peerFreeViolations = slices.Concat(nodeFailures, []checker.Kind{assertions.Failed})
 
 // MayStemFromPeerLists reports whether the verdict on a run has a violation that different lists of peers could explain.
 func MayStemFromPeerLists(run checker.Verdict) bool {
@@ -49,18 +47,7 @@ func MayStemFromPeerLists(run checker.Verdict) bool {
 }
 
 func isClusterViolation(v checker.Verdict) bool {
-	return v.Status == checker.Invalid && !slices.Contains(nodeFailures, v.Kind)
-}
-
-// IsViolatedBefore reports whether v, or a part of it, blames an operation that ended before the given time.
-func IsViolatedBefore(v checker.Verdict, at time.Duration) bool {
-	if v.Status != checker.Invalid {
-		return false
-	}
-	if core := checker.CoreOf(v.Evidence); core != nil && core.Culprit.End < at {
-		return true
-	}
-	return slices.ContainsFunc(v.Parts, func(part checker.Verdict) bool { return IsViolatedBefore(part, at) })
+	return v.Status == checker.Invalid && !slices.Contains(peerFreeViolations, v.Kind)
 }
 
 // excusePeerLists returns the verdict on a run whose trial has blamed the lists of peers. The store may have a bug as
@@ -73,8 +60,7 @@ func (t Test) excusePeerLists(run checker.Verdict) (_ checker.Verdict, isExcused
 	unknown := unproved("the store failed with the different lists of peers that network faults need on local processes, " +
 		"but passed with one list (use `--runtime docker`, or no network faults, as with `--nemesis kill,pause`)")
 	unknown.Property = "lists of peers"
-	others := slices.DeleteFunc(slices.Clone(run.Parts), isClusterViolation)
-	return checker.Merge(run.Property, append([]checker.Verdict{unknown}, others...)...), true
+	return replaceParts(run, isClusterViolation, unknown), true
 }
 
 // peerListHint returns a note that advises confirming a violation on another runtime, unless a trial has made that

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness/expect"
+	"senkei/internal/harness/blame"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -25,6 +26,7 @@ type Recorded struct {
 // has no lock, because properties are built one at a time. A property must not modify the cached values.
 type recordedFiles struct {
 	observations func() ([]expect.Observation, error)
+	deaths       func() []blame.Death
 	schedules    map[*nemesis.Kind]func() (nemesis.Schedule, error) // keyed by the fault table used for parsing
 }
 
@@ -32,6 +34,7 @@ type recordedFiles struct {
 func (d Dir) recorded(t Test, w workloads.Workload) Recorded {
 	cache := &recordedFiles{
 		observations: sync.OnceValues(d.files().ReadObservations),
+		deaths:       sync.OnceValue(func() []blame.Death { return d.findDeaths(t) }),
 		schedules:    map[*nemesis.Kind]func() (nemesis.Schedule, error){},
 	}
 	return Recorded{Dir: d, Test: t, Workload: w, cache: cache}
@@ -43,6 +46,14 @@ func (r Recorded) observations() ([]expect.Observation, error) {
 		return r.Dir.files().ReadObservations()
 	}
 	return r.cache.observations()
+}
+
+// deaths returns the exits that the machine caused.
+func (r Recorded) deaths() []blame.Death {
+	if r.cache == nil {
+		return r.Dir.findDeaths(r.Test)
+	}
+	return r.cache.deaths()
 }
 
 // pollsShowingStalls returns the polls whose gaps show when Senkei itself was stalled. On virtual time it never is.

@@ -41,7 +41,7 @@ type wrongAnswers struct {
 // checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or were not all checked. It also sets
 // j.wrongAnswers. The store must have kept its promise in h itself.
 func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
-	probe, err := history.ReadFile(j.dir.files().Probe())
+	probe, err := j.readProbe()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -94,10 +94,10 @@ func unprovedAnswers(reason string) []checker.Verdict {
 	return []checker.Verdict{{Property: probeAnswersProperty, Summary: checker.NothingProved, Reason: reason}}
 }
 
-// probeLookup returns a function that finds the probe's operations on a key. Its first call reads the probe's file.
+// probeLookup returns a function that finds the probe's operations on a key.
 func (j *runJudge) probeLookup() func(key string) []history.Op {
 	byKey := sync.OnceValue(func() map[string][]history.Op {
-		probe, _ := history.ReadFile(j.dir.files().Probe()) // without it, the final reads have the last word
+		probe, _ := j.readProbe() // without it, the final reads have the last word
 		return maps.Collect(probe.ByKey())
 	})
 	return func(key string) []history.Op { return byKey()[key] }

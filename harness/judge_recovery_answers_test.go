@@ -25,7 +25,7 @@ func judgeOf(t *testing.T, dir Dir) (*runJudge, history.History) {
 	require.NoError(t, err)
 	h, err := history.ReadFile(dir.History())
 	require.NoError(t, err)
-	return &runJudge{dir: dir, test: test, workload: workloads.Register()}, h
+	return newRunJudge(dir, test, workloads.Register(), JudgeOptions{}), h
 }
 
 func TestTheProbeIsCheckedAfterAHistoryOfAnyLength(t *testing.T) {

@@ -138,15 +138,14 @@ func (r Recorded) excuse(f blame.Failure) string {
 	return evidence.Excuse(f)
 }
 
-// deaths returns the exits that the machine caused.
-func (r Recorded) deaths() (deaths []blame.Death) {
-	allowed, _ := nodelog.Compile(r.Test.Logs.Allow) // noCrashes reports a bad pattern
-
-	for _, exit := range r.Test.Recovery.Exits {
+// findDeaths returns the exits that the machine caused. It may read all logs for each exit.
+func (d Dir) findDeaths(t Test) (deaths []blame.Death) {
+	allowed := t.allowedLines()
+	for _, exit := range t.Recovery.Exits {
 		if exit.Killed {
 			cause := fmt.Sprintf("Something outside the run killed %s, perhaps for lack of memory", exit.Node)
 			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: cause})
-		} else if quote, ok := r.Dir.logs(r.Test).DiedOf(nodelog.Shortage, exit, allowed); ok {
+		} else if quote, ok := d.logs(t).DiedOf(nodelog.Shortage, exit, allowed); ok {
 			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: "The cause may be the machine: " + quote})
 		}
 	}

@@ -29,8 +29,8 @@ var loggedSymptoms = map[checker.Kind]string{
 
 // loggedFailures returns the panics, the forbidden lines or the failed assertions of which v reports the first.
 func (d Dir) loggedFailures(t Test, v checker.Verdict, excused map[history.NodeID]bool) (all []signature.NodeFailure) {
-	allowed, _ := nodelog.Compile(t.Logs.Allow) // the checks have reported a bad pattern
-	forbidden, _ := nodelog.Compile(t.Logs.Fail)
+	forbidden, _ := nodelog.Compile(t.Logs.Fail) // the checks have reported a bad pattern
+	allowed := t.allowedLines()
 	general := Signature{Property: signature.Node, Symptom: loggedSymptoms[v.Kind]}
 
 	for _, n := range t.Nodes {

@@ -96,6 +96,15 @@ func (j *runJudge) check(
 	return run, strict, err
 }
 
+// nodeFailures lists the kinds of violation that a node commits on its own. No excuse for a history covers them.
+var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Silent, forbiddenLine}
+
+// replaceParts returns the verdict on a run in which an excuse takes the place of the parts that it covers.
+func replaceParts(run checker.Verdict, isCovered func(checker.Verdict) bool, excuse checker.Verdict) checker.Verdict {
+	others := slices.DeleteFunc(slices.Clone(run.Parts), isCovered)
+	return checker.Merge(run.Property, slices.Insert(others, 0, excuse)...)
+}
+
 // surgeSpans returns the times in which the requests of Senkei's own bursts ended. A burst sends hundreds of them into
 // a fault, so their failure says nothing about how well the store serves.
 func (t Test) surgeSpans(applied nemesis.Schedule) (spans []history.Span) {

@@ -59,7 +59,7 @@ func (r *run) checkExitsForFullDisk() {
 	}
 
 	logs := r.dir.logs(r.test.withOutcome(r.outcome))
-	allowed, _ := nodelog.Compile(r.test.Logs.Allow) // Judge reports a bad pattern
+	allowed := r.test.allowedLines()
 	for _, exit := range r.outcome.Recovery.Exits {
 		if quote, ok := logs.DiedOf(nodelog.FullDisk, exit, allowed); ok {
 			r.outcome.FullDisk = quote

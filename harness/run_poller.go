@@ -18,8 +18,10 @@ import (
 )
 
 const (
-	pollEvery   = 100 * time.Millisecond
-	pollTimeout = 400 * time.Millisecond
+	// The checks tell Senkei's own stalls by these two times; see [expect.Stalls].
+	pollEvery   = expect.PollPause
+	pollTimeout = expect.PollTimeout
+
 	// On virtual time, polls would cost more than a light load does. So while the answers stay the same, the pause
 	// grows to these limits.
 	faultyPollPauseMax = 400 * time.Millisecond

@@ -10,9 +10,11 @@ import (
 // This file measures the times in which Senkei itself stood still, as on an overloaded machine or a laptop that slept.
 
 const (
-	// A status poll waits for at most pollWaitMax, and the next begins after pollPause.
-	pollWaitMax = 400 * time.Millisecond
-	pollPause   = 100 * time.Millisecond
+	// PollTimeout is how long a status poll usually waits for an answer.
+	PollTimeout = 400 * time.Millisecond
+	// PollPause is the usual time from the end of a status poll to the start of the next.
+	PollPause = 100 * time.Millisecond
+
 	// pollIntervalMax is the longest normal interval between two status polls.
 	pollIntervalMax = 600 * time.Millisecond
 )
@@ -23,8 +25,8 @@ func Stalls(seen []Observation) (stalls []history.Period) {
 	for i := 1; i < len(seen); i++ {
 		previous, late := seen[i-1], seen[i].Asked
 		if late-previous.Asked > pollIntervalMax {
-			ended := min(max(previous.Told, previous.Asked), previous.Asked+pollWaitMax)
-			stalls = append(stalls, history.Period{From: ended + pollPause, To: late})
+			ended := min(max(previous.Told, previous.Asked), previous.Asked+PollTimeout)
+			stalls = append(stalls, history.Period{From: ended + PollPause, To: late})
 		}
 	}
 	return stalls

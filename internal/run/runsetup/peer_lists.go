@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/history"
 	"senkei/internal/check/judge"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/usage"
@@ -58,7 +59,8 @@ func (l *LiveRunner) tryPeerLists(ctx context.Context, run *experiment.Run) erro
 	for _, step := range run.Spec.Faults {
 		calm = min(calm, step.At)
 	}
-	failedEarly := !t.Verbatim && harness.IsViolatedBefore(verdict, time.Duration(t.StartUp)+calm)
+	isEarly := func(op history.Op) bool { return op.End < time.Duration(t.StartUp)+calm }
+	failedEarly := !t.Verbatim && harness.HasCulprit(verdict, isEarly)
 
 	trial := l.comparePeerLists(ctx, run.Spec, failedEarly)
 	return run.EditTest(func(t *harness.Test) { t.PeerListTrial = trial })
