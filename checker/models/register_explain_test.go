@@ -48,6 +48,11 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 			{"process":2,"type":"ok","f":"write","value":2}` + "\n"
 		openSwap = `{"process":3,"type":"invoke","f":"cas","value":[1,2]}` + "\n"
 		swapped  = `{"process":3,"type":"ok","f":"cas","value":[1,2]}` + "\n"
+
+		openWrite1   = `{"process":1,"type":"invoke","f":"write","value":1}` + "\n"
+		openWrite2   = `{"process":2,"type":"invoke","f":"write","value":2}` + "\n"
+		refusedOver1 = `{"process":4,"type":"invoke","f":"cas","value":[null,9]}
+			{"process":4,"type":"fail","f":"cas","value":[null,9],"observed":1}` + "\n"
 	)
 	readBy := func(process, value string) string {
 		return `{"process":` + process + `,"type":"invoke","f":"read","value":null}
@@ -95,6 +100,12 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 		{"a lost write", write1 + readBy("5", "null"),
 			[]string{"Process 5's read returned nothing although a value had been stored: process 1's write of 1 on n1 was acknowledged before the read began.",
 				"A linearizable read had to return 1 or something newer."}},
+		{"a value that came back, as a refused cas shows", openWrite1 + openWrite2 + refusedOver1 + readBy("5", "2") + readBy("6", "1"),
+			[]string{"1 was there, then 2, and then 1 again, as process 4's compare-and-set from nothing to 9, process 5's read and process 6's read show one after the other; process 4's compare-and-set from nothing to 9 was refused because it found 1.",
+				"1 had been stored only once by then, so it cannot have come back."}},
+		{"a stale value whose age a refused cas shows", openWrite1 + refusedOver1 + write2 + readBy("6", "1"),
+			[]string{"Process 6's read returned 1, which had been overwritten: process 2's write of 2 was acknowledged before the read began.",
+				"1, stored only once by then, had been there before: process 4's compare-and-set from nothing to 9 had been refused because it found 1; so a linearizable read had to return 2 or something newer."}},
 		{"a lost update", write1 + swapBy("3", "[1,2]") + swapBy("4", "[1,3]"),
 			[]string{"Process 4's compare-and-set replaced 1 by 3, but process 3's compare-and-set from 1 to 2 had replaced the same 1.",
 				"1 had been stored only once by then, so at most one compare-and-set can have replaced it."}},
