@@ -26,10 +26,10 @@ func Queue() Workload {
 
 			main := newElements(o, history.Enqueue, history.Dequeue, o.value)
 			if o.Refill {
-				newQueue, reserve := main.newGenerator, firstQueueReserve
+				newQueue, reserve := main.newGenerator, newQueueReserve(o)
 				main.newGenerator = func() keyGenerator {
 					q := &refilledQueue{queue: newQueue(), reserve: reserve}
-					reserve = 0
+					reserve = queueReserve{}
 					return q
 				}
 			}
@@ -38,21 +38,15 @@ func Queue() Workload {
 	}
 }
 
-// firstQueueReserve is the number of elements that the first queue of a run keeps. It exceeds the unanswered dequeues of an
-// outage, so these cannot excuse the loss of the whole queue. The other queues often run empty, which shows other bugs.
-const firstQueueReserve = 32
-
 // refilledQueue implements [Options.Refill] for the generator of one queue.
 //
 // While elements are owed or the reserve is short, it holds back dequeues for as long as enqueues succeed. If those do not,
 // the queue may be full, or a node may serve only dequeues, so dequeues must go on. They back off while they get no answer
 // either, because each then excuses another loss.
 type refilledQueue struct {
-	queue keyGenerator
-	owed  int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
-
-	length  int // the acknowledged enqueues, less the dequeues that took an element or may have
-	reserve int // the least length to keep
+	queue   keyGenerator
+	owed    int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
+	reserve queueReserve
 
 	misses  int // the enqueues in a row that were not acknowledged
 	backoff int // a dequeue is sent once misses exceeds this
@@ -62,12 +56,16 @@ type refilledQueue struct {
 const dequeueBackoffMax = 31
 
 func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
-	needsElements := q.owed > 0 || q.reserve > max(0, q.length)
-	if needsElements && q.misses <= q.backoff {
+	needsElements := q.owed > 0 || q.reserve.isShort()
+	switch {
+	case q.reserve.mayBlockAll() && q.backoff == 0:
+		readShare = allReads
+	case needsElements && q.misses <= q.backoff:
 		readShare = noReads
 	}
 
 	in := q.queue.next(rng, c, readShare)
+	q.reserve.begin(in)
 	if in.F == history.Dequeue && q.backoff > 0 {
 		q.misses = 0
 	}
@@ -76,22 +74,17 @@ func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) h
 
 func (q *refilledQueue) done(op history.Op) {
 	q.queue.done(op)
+	q.reserve.done(op)
 
 	switch {
 	case op.In.F == history.Dequeue && op.Outcome == history.Unknown:
 		q.owed++
-		q.length--
 		q.backoff = min(2*q.backoff+1, dequeueBackoffMax)
 	case op.In.F == history.Dequeue && op.Outcome == history.OK:
 		q.backoff = 0
-		if op.Out.Value != history.Absent {
-			q.length--
-		}
 	case op.In.F == history.Enqueue && op.Outcome == history.OK:
 		q.owed, q.misses = max(0, q.owed-1), 0
-		q.length++
 	case op.In.F == history.Enqueue:
 		q.misses++
-		q.reserve = min(q.reserve, q.length/2) // the queue may be full
 	}
 }

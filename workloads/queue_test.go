@@ -32,34 +32,6 @@ func (d *dequeuer) done(in history.Input, outcome history.Outcome) {
 	d.generator.Done(history.Op{In: in, Out: history.Output{Value: "1"}, Outcome: outcome, End: d.view.Now})
 }
 
-func TestOnlyTheFirstQueueKeepsAReserve(t *testing.T) {
-	// fill plays two queues that refuse elements beyond a capacity. It returns their last lengths, and the refusals.
-	fill := func(capacity int) (lengths map[string]int, refusals int) {
-		c, lengths := newDequeuer(true), map[string]int{}
-		for range 2 * opsPerQueue {
-			in, outcome := c.next(), history.OK
-			switch {
-			case in.F == history.Dequeue:
-				lengths[in.Key] = max(0, lengths[in.Key]-1)
-			case lengths[in.Key] < capacity:
-				lengths[in.Key]++
-			default:
-				outcome = history.Failed
-				refusals++
-			}
-			c.done(in, outcome)
-		}
-		return lengths, refusals
-	}
-
-	lengths, _ := fill(1000)
-	require.InDelta(t, firstQueueReserve, lengths["k1"], 1)
-	require.Zero(t, lengths["k2"])
-
-	_, refusals := fill(10)
-	require.Equal(t, 1, refusals, "a bounded queue is not kept full")
-}
-
 func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 	for _, test := range []struct {
 		name     string
@@ -79,10 +51,6 @@ func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newDequeuer(test.refill)
-			for range opsPerQueue { // the first queue also keeps a reserve
-				c.done(c.next(), history.OK)
-			}
-
 			for _, in := range []history.Input{c.next(), c.next(), c.next()} {
 				c.done(in, test.dequeue)
 			}
