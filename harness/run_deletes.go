@@ -28,7 +28,7 @@ import (
 const (
 	// unclearDeletesMax is the number of unclear answers after which no further delete is sent. The first may be an accident.
 	unclearDeletesMax = 3
-	// tombstonesMax is the same for tombstones. The second confirms the first, which may be a corrupt value.
+	// tombstonesMax is the same for tombstones. The first may be a corrupt value, in a store whose deletes work.
 	tombstonesMax = 2
 )
 
@@ -37,6 +37,7 @@ var workloadValue = regexp.MustCompile(`^["\\]* ?[1-9]\d*\.*["\\]*$`)
 
 // deleteTrial finds out whether the store's deletes can be tested.
 type deleteTrial struct {
+	mayLag    bool                // the store's promise allows stale reads
 	mayGoBack bool                // the store's promise lets a key show an earlier state again
 	proposer  traits.RuleProposer // may be nil
 
@@ -47,7 +48,7 @@ type deleteTrial struct {
 	hasAcknowledged bool // a delete has succeeded
 	hasEmptied      bool // a key that was written and deleted has read as empty, without a tombstone before
 	tombstones      int
-	sightings       map[string][]keyAnswer // by text, the tombstones that could also be corrupt values
+	sightings       map[string]keyAnswer // by text, the tombstones that could also be corrupt values
 	unclearDeletes  int
 	obstacle        string // quotes the first answer that kept a delete from being tested
 }
@@ -97,7 +98,13 @@ func newKeyAnswer(op history.Op, err error) keyAnswer {
 	return a
 }
 
-func (a keyAnswer) String() string { return cmp.Or(a.err, string(a.value), "nothing") }
+// describe returns the words for a that follow "returned".
+func (a keyAnswer) describe() string {
+	if a.err != "" {
+		return "an error: " + a.err
+	}
+	return cmp.Or(string(a.value), "nothing")
+}
 
 func (k *deletedKey) mayBeDeleted() bool { return k != nil && (k.isDeleted || k.openDeletes > 0) }
 
@@ -110,9 +117,9 @@ func (t Test) newDeleteTrial(p Parts) *deleteTrial {
 
 	proposer, _ := cluster.SystemAs[traits.RuleProposer](p.System)
 	return &deleteTrial{
-		mayGoBack: t.guarantees().MayLag() || t.Crash == KeepsNothing, proposer: proposer,
+		mayLag: t.guarantees().MayLag(), mayGoBack: t.guarantees().MayLag() || t.Crash == KeepsNothing, proposer: proposer,
 		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, isServing: map[history.NodeID]bool{},
-		sightings: map[string][]keyAnswer{},
+		sightings: map[string]keyAnswer{},
 	}
 }
 
@@ -174,7 +181,7 @@ func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
 
 	answer := newKeyAnswer(op, err)
 	if isTombstone && (op.Outcome == history.OK || op.ErrKind == history.ValueUnreadable) {
-		d.sightings[answer.String()] = append(d.sightings[answer.String()], answer)
+		d.sightings[answer.describe()] = answer
 	}
 
 	switch {

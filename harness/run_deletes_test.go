@@ -21,11 +21,12 @@ import (
 
 // deleteHabits says how a store treats deletes. The zero value carries them out.
 type deleteHabits struct {
-	denial      error         // the answer to every delete
-	ignores     bool          // a delete is acknowledged, and does nothing
-	readErr     error         // the answer to a read of a deleted key
-	readValue   history.Value // or else the value that it finds
-	afterReboot bool          // a deleted key reads as empty until a node has restarted
+	denial       error         // the answer to every delete
+	ignores      bool          // a delete is acknowledged, and does nothing
+	readErr      error         // the answer to a read of a deleted key
+	readValue    history.Value // or else the value that it finds
+	afterReboot  bool          // a deleted key reads as empty until a node has restarted
+	cleanDeletes int           // the first so many deletes leave their keys empty
 }
 
 type deletingStore struct {
@@ -58,7 +59,7 @@ func (s *deletingStore) Invoke(p history.Process, n history.NodeID, in history.I
 	case in.F == history.Delete:
 		s.deletes++
 		if s.denial == nil && !s.ignores {
-			s.values[in.Key], s.deleted[in.Key] = history.Absent, true
+			s.values[in.Key], s.deleted[in.Key] = history.Absent, s.deletes > s.cleanDeletes
 		}
 		answer(history.Absent, s.denial)
 	case in.F == history.Read && isDeleted && (s.hasRebooted || !s.afterReboot):
@@ -121,6 +122,12 @@ func TestUnaskedDeletesCountOnlyIfTheyAreBroken(t *testing.T) {
 			require.Less(t, time.Duration(r.Duration), 30*time.Second, "the run does not wait for a deleted key")
 		})
 	}
+}
+
+func TestGarbageThatOnlySomeDeletesLeaveIsNoTombstone(t *testing.T) {
+	r, _ := runWithDeletes(t, deleteHabits{readValue: `"\u0000"`, cleanDeletes: 4}, workloads.Register())
+	require.Equal(t, "unknown", r.Verdict)
+	require.Contains(t, r.Reason, "add a rule with `is: absent`")
 }
 
 func TestUnclearDeletesStop(t *testing.T) {

@@ -63,7 +63,7 @@ func (d *deleteTrial) findDisputes() map[string]string {
 				tombstones = []keyAnswer{a, b}
 			}
 			disputes[key] = fmt.Sprintf("the nodes disagree about the deleted key %s. %s. %s returned %s, and %s returned %s",
-				key, d.adviseOn(tombstones...), nodes[0], a, nodes[i], b)
+				key, d.adviseOn(tombstones...), nodes[0], a.describe(), nodes[i], b.describe())
 		}
 	}
 	return disputes
@@ -94,16 +94,16 @@ func maskDetails(text string, nodes []history.NodeID) string {
 func (d *deleteTrial) describeDoubt() string {
 	for _, text := range slices.Sorted(maps.Keys(d.sightings)) {
 		var doubt string
-		switch answers := d.sightings[text]; {
+		switch {
 		case !d.hasAcknowledged:
 			doubt = "no delete was acknowledged"
-		case d.hasEmptied && len(answers) == 1:
-			doubt = "it came only once, and other deleted keys were empty"
+		case d.hasEmptied && !d.mayLag: // a stale read may find a key as it was before its write
+			doubt = "other deleted keys were empty without it"
 		default:
 			continue
 		}
 		return fmt.Sprintf("an answer for a deleted key may be corrupt, as %s. %s. The store returned %s",
-			doubt, d.adviseOn(d.sightings[text][0]), d.sightings[text][0])
+			doubt, d.adviseOn(d.sightings[text]), d.sightings[text].describe())
 	}
 	return ""
 }

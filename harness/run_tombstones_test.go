@@ -24,7 +24,7 @@ func (unreadableAnswer) ErrorKind() history.ErrorKind { return history.ValueUnre
 // newTrialAfterDelete returns a trial in which the key k got a write with the given outcome, and then was deleted.
 func newTrialAfterDelete(write history.Outcome) *deleteTrial {
 	d := &deleteTrial{
-		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, sightings: map[string][]keyAnswer{},
+		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, sightings: map[string]keyAnswer{},
 		isServing: map[history.NodeID]bool{"east": true, "west": true, "north": true},
 	}
 	for _, op := range []history.Op{
