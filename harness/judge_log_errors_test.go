@@ -71,6 +71,9 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 			"AssertionError [ERR_ASSERTION]: Expected values to be strictly equal:\n\n1 !== 2\n" + nodeFrames +
 				" {\n  code: 'ERR_ASSERTION'\n}\n" + nodeExit, invalid, unknown,
 		},
+		"Rust panics at a taken port": {
+			"thread 'main' panicked at src/main.rs:8:9:\nOs { code: 98, message: \"Address already in use\" }\n", unknown, unknown,
+		},
 		"C asserts":              {"kv: log.c:7: cut: Assertion `at < end' failed.\nAborted\n", invalid, unknown},
 		"C asserts with musl":    {"Assertion failed: at < end (log.c: cut: 7)\n", invalid, unknown},
 		"Go panics":              {"panic: gap\n\n" + goStack, invalid, unknown},

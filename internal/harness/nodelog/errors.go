@@ -23,7 +23,8 @@ type Error struct {
 
 // IsCrash reports whether the node aborted, or whether a part of it died of a failed assertion.
 func (e Error) IsCrash() bool {
-	return e.IsAbort && IsFatal(e.Line) || e.Died() && e.Cause == stacktrace.Assertion
+	isAbort := e.IsAbort && IsFatal(e.Line) && !Shortage.In(e.Detail)
+	return isAbort || e.Died() && e.Cause == stacktrace.Assertion
 }
 
 // String quotes the error's line, and says where it is.
