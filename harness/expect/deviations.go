@@ -19,8 +19,10 @@ func (e Expectation) checkWindow(seen runData, window history.Span) checker.Verd
 		return unknown("this version of Senkei does not know this expectation")
 	}
 
+	checkOn := func(seen runData) checker.Verdict { return check(e, seen, window) }
+	v := seen.unlessMetByGrace(checkOn(seen), window.Start, checkOn)
+
 	// checkRecovery looks for deviations itself, because its deadlines are not those of the window.
-	v := check(e, seen, window)
 	if v.Status != checker.Invalid || e.Of == nemesis.ExpectRecovery {
 		return v
 	}

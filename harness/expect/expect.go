@@ -191,6 +191,8 @@ type runData struct {
 	lasting      []string // see Property.Lasting
 	deviations   []nemesis.Deviation
 	evidence     blame.Run
+
+	hasFixedGrace bool // stalls do not lengthen the grace period
 }
 
 // withoutCrashedNodes returns r without the polls of the nodes that never came back.

@@ -3,6 +3,7 @@ package expect
 import (
 	"time"
 
+	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/harness/blame"
 )
@@ -35,7 +36,25 @@ func Stalls(seen []Observation) (stalls []history.Period) {
 // afterGrace returns the end of the [gracePeriod] that begins at the given time. Stalls do not count towards it, because
 // the nodes may have stood still too.
 func (r runData) afterGrace(start time.Duration) time.Duration {
+	if r.hasFixedGrace {
+		return start + gracePeriod
+	}
 	return r.after(start, gracePeriod)
+}
+
+// unlessMetByGrace returns v, the verdict of check, unless the store met the expectation only because a stall lengthened
+// its grace period. Nobody knows whether the nodes stood still too, so that is unknown.
+func (r runData) unlessMetByGrace(v checker.Verdict, start time.Duration, check func(runData) checker.Verdict) checker.Verdict {
+	stalled := r.afterGrace(start) - start - gracePeriod
+	if v.Status != checker.Valid || stalled == 0 {
+		return v
+	}
+
+	r.hasFixedGrace = true
+	if strict := check(r); strict.Status == checker.Invalid {
+		return unknown("%s, but Senkei itself had stood still for %s", strict.Reason, formatTime(stalled))
+	}
+	return v
 }
 
 // after returns the time at which Senkei had run for d since start.
