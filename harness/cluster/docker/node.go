@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
@@ -73,9 +74,6 @@ func (p *program) expectExit() {
 // each calls the given function for every program of the node, concurrently.
 func (n *node) each(do func(*program) error) error { return live.SideBySide(n.programs, do) }
 
-// killedExitCodes holds the exit codes of a container that SIGKILL or SIGTERM ended.
-var killedExitCodes = []int{128 + 9, 128 + 15}
-
 // state returns the state of the program's container. As a side effect, it records an unexpected exit of the
 // program in p.crashes.
 //
@@ -96,7 +94,7 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 		p.crashes = append(p.crashes, cluster.ExitError{
 			Text:   p.name + " " + how,
 			Line:   line,
-			Killed: info.State.OOMKilled || slices.Contains(killedExitCodes, info.State.ExitCode),
+			Killed: info.State.OOMKilled || slices.Contains(cluster.OutsideSignals, syscall.Signal(info.State.ExitCode-128)),
 		})
 	}
 	return info.State, nil

@@ -74,6 +74,15 @@ func TestADaemonThatDiesIsACrash(t *testing.T) {
 	require.ErrorContains(t, c.Close(), "n1 exited on its own: signal: killed")
 }
 
+func TestOnlySomeSignalsComeFromOutside(t *testing.T) {
+	for ending, want := range map[string]bool{
+		"kill -HUP $$": true, "kill -TERM $$": true, "exit 130": true, "exit 137": true, "kill -SEGV $$": false, "exit 1": false,
+	} {
+		err := exec.Command("sh", "-c", ending).Run()
+		require.Equal(t, want, isKilledStatus(err.Error()), ending)
+	}
+}
+
 func TestAProgramThatFailsTakesItsDaemonsAlong(t *testing.T) {
 	sys := newScript(daemonize + "; exec sleep 1000")
 	c := start(t, sys, "n1")

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"senkei/harness/cluster"
@@ -111,8 +112,13 @@ func (p *program) runningProcess() (*process, error) {
 	return nil, errors.New(why)
 }
 
-// killedStatuses is how package os describes a process that SIGKILL or SIGTERM ended, and a shell whose child they ended.
-var killedStatuses = []string{"signal: killed", "signal: terminated", "exit status 137", "exit status 143"}
+// isKilledStatus reports whether status is how package os describes a process that one of [cluster.OutsideSignals] ended,
+// or a shell whose child it ended.
+func isKilledStatus(status string) bool {
+	return slices.ContainsFunc(cluster.OutsideSignals, func(signal syscall.Signal) bool {
+		return status == "signal: "+signal.String() || status == fmt.Sprintf("exit status %d", 128+int(signal))
+	})
+}
 
 // allCrashes returns a description of each crash of the program. A crash is an exit that the harness neither
 // caused nor allowed.
@@ -129,7 +135,7 @@ func (p *program) allCrashes() []cluster.ExitError {
 	return append(p.crashes, cluster.ExitError{
 		Text:   p.withName(fmt.Sprintf("exited on its own: %s; %s", status, clause)),
 		Line:   line,
-		Killed: slices.Contains(killedStatuses, status),
+		Killed: isKilledStatus(status),
 	})
 }
 
