@@ -114,7 +114,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		{generalCheck, repliesParsed},
 
-		// Unknown if a node never served, although another that does not lead did.
+		// Unknown if a node never served reads or updates, although another that does not lead did.
 		{watchCheck, withClients(noIdleNode)},
 
 		// Unknown if a value crossed a partition.

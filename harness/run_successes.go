@@ -9,15 +9,20 @@ import (
 
 // successes tracks the latest operations of the history that succeeded.
 type successes struct {
-	writeEnd     time.Duration                    // of the latest acknowledged write
-	storedValues int64                            // counts all acknowledged writes that carried a value
-	byNode       map[history.NodeID]time.Duration // when each node's latest success began
-	firstDelete  time.Duration                    // when the first acknowledged delete ended
+	writeEnd          time.Duration                    // of the latest acknowledged write
+	storedValues      int64                            // counts all acknowledged writes that carried a value
+	byNode            map[history.NodeID]time.Duration // when each node's latest success began
+	readers, updaters map[history.NodeID]bool          // the nodes that have served a read, and an update
+	firstDelete       time.Duration                    // when the first acknowledged delete ended
 
 	// balances holds, for each element of a queue, its acknowledged enqueues less its deliveries, unless that is 0.
 	balances map[element]int
 	// mayHaveTaken is set once a dequeue or a drain has had an unknown outcome.
 	mayHaveTaken bool
+}
+
+func newSuccesses() successes {
+	return successes{byNode: map[history.NodeID]time.Duration{}, readers: map[history.NodeID]bool{}, updaters: map[history.NodeID]bool{}}
 }
 
 type element struct {
@@ -33,6 +38,11 @@ func (s *successes) add(op history.Op) {
 		return
 	}
 	s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
+	if op.In.F.Looks() {
+		s.readers[op.Node] = true
+	} else {
+		s.updaters[op.Node] = true
+	}
 
 	if op.Wrote() {
 		s.writeEnd = max(s.writeEnd, op.End)
@@ -53,6 +63,11 @@ func (s *successes) add(op history.Op) {
 			s.addBalance(element{op.In.Key, value}, -1)
 		}
 	}
+}
+
+// mayBeIdle reports whether n has served nothing, or not a class of requests that another node has served.
+func (s *successes) mayBeIdle(n history.NodeID) bool {
+	return len(s.byNode) == 0 || len(s.readers) > 0 && !s.readers[n] || len(s.updaters) > 0 && !s.updaters[n]
 }
 
 func (s *successes) addBalance(e element, change int) {

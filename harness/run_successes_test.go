@@ -2,7 +2,6 @@ package harness
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -10,7 +9,7 @@ import (
 )
 
 func TestAnElementIsUndeliveredUntilAClientGetsIt(t *testing.T) {
-	s := successes{byNode: map[history.NodeID]time.Duration{}}
+	s := newSuccesses()
 	succeed := func(f history.Func, in, out history.Value) {
 		s.add(history.Op{In: history.Input{F: f, Key: "q", Value: in}, Out: history.Output{Value: out}, Outcome: history.OK})
 	}

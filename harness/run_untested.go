@@ -24,7 +24,7 @@ func (r *run) recordTested(p Parts) {
 	if proposer, err := cluster.SystemAs[traits.RuleProposer](p.System); err == nil && !t.HasOnlyProgram() {
 		o.IdleRemedies = map[history.NodeID]string{}
 		for _, n := range t.clientNodes() {
-			if _, hasServed := r.successes.byNode[n]; !hasServed {
+			if r.successes.mayBeIdle(n) {
 				o.IdleRemedies[n] = proposer.ProposeNotLeader(n)
 			}
 		}

@@ -3,7 +3,6 @@ package harness
 import (
 	"context"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,7 +22,7 @@ func (d testedDisks) TestDisk(_ context.Context, n history.NodeID, _ string) (cl
 
 func TestAMarkerFileIsNotData(t *testing.T) {
 	r := &run{test: Test{Nodes: []history.NodeID{"n1", "n2"}}}
-	r.successes.byNode = map[history.NodeID]time.Duration{}
+	r.successes = newSuccesses()
 	for range 10 {
 		r.successes.add(history.Op{In: history.Input{F: history.Write}, Outcome: history.Failed})
 		for _, f := range []history.Func{history.Write, history.Read, history.CAS, history.Dequeue, history.Generate} {

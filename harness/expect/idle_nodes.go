@@ -12,8 +12,8 @@ import (
 	"senkei/internal/base/textfmt"
 )
 
-// NoIdleNode checks that no node failed all its requests while a node that does not lead served. Such a node is broken, or
-// serves nothing by design. The history cannot tell which, so the verdict is unknown.
+// NoIdleNode checks that no node failed all its reads, or all its updates, while a node that does not lead served them. Such
+// a node is broken, or refuses by design. The history cannot tell which, so the verdict is unknown.
 //
 // The check needs no polls, which may lag or be missing. If two nodes take turns at serving one key, one of them does not
 // lead it. That never happens if all followers refuse, even if leaders change or each shard has its own.
@@ -27,6 +27,8 @@ type NoIdleNode struct {
 const (
 	// idleRequestsMin is how often a node must have failed to count as idle. It may well fail its only request.
 	idleRequestsMin = 3
+	// idleClassRequestsMin is the same for a node that serves the other class of requests.
+	idleClassRequestsMin = 10
 	// turnsMin is how often a node must have taken a key over from another to count as serving beside it.
 	turnsMin = 5
 	// rejoinTime is how long a node may take to serve after its last fault. The final reads do not wait for a node that has
@@ -36,9 +38,13 @@ const (
 
 func (NoIdleNode) Name() string { return "service of each node" }
 
-// nodeRequests counts what became of a node's requests of one class, reads or updates. Each followed a success on its key,
-// and no fault began or ended in between.
+// nodeRequests counts what became of a node's requests of one class, reads or updates.
 type nodeRequests struct {
+	hasServed   bool
+	failures    int // without an excuse
+	lastFailure history.Op
+
+	// Each of these followed a success of that class on its key, and no fault began or ended in between.
 	turns    int // succeeded after another node's success
 	stays    int // succeeded after the node's own
 	refusals int // did not succeed
@@ -54,11 +60,14 @@ func (r nodeRequests) takesTurns() bool {
 type nodeService struct {
 	faults         []history.Period // in which it has an excuse
 	rejoinedAt     time.Duration    // rejoinTime after the last of them, or 0
-	hasServed      bool
 	reads, updates nodeRequests
+}
 
-	failures    int // without an excuse
-	lastFailure history.Op
+func (s *nodeService) classOf(op *history.Op) *nodeRequests {
+	if op.In.F.Looks() {
+		return &s.reads
+	}
+	return &s.updates
 }
 
 // Scan reports the first idle node.
@@ -68,33 +77,82 @@ func (c NoIdleNode) Scan(keys iter.Seq2[string, []history.Op], faults []history.
 	for _, n := range c.Nodes {
 		nodes[n] = c.newService(n, faults)
 	}
-
-	idle := slices.Clone(c.Nodes)
-	for _, ops := range keys {
-		for i := range ops {
-			if s := nodes[ops[i].Node]; s != nil && !s.hasServed && ops[i].Outcome == history.OK && ops[i].In.F != history.Follow {
-				s.hasServed = true
-				idle = slices.DeleteFunc(idle, func(n history.NodeID) bool { return n == ops[i].Node })
-			}
-		}
-		if len(idle) == 0 {
-			return valid
-		}
+	if markServed(nodes, keys) {
+		return valid
 	}
 
-	contrast := c.count(nodes, keys, faults)
-	for _, n := range idle {
-		if s := nodes[n]; s.failures >= idleRequestsMin && contrast != "" {
-			remedy := cmp.Or(c.Remedies[n], "class its answer `is: not-leader`, or give it a role that serves no clients")
-			return checker.Verdict{
-				Property: c.Name(), Summary: checker.NothingProved,
-				Reason: fmt.Sprintf("%s never served a request, although %s (if %[1]s serves nothing by design, %[3]s). "+
-					"It failed %s without any fault on it; %s",
-					n, contrast, remedy, textfmt.Count(s.failures, "request"), checker.Cause(s.lastFailure)),
-			}
+	unservedKey := c.count(nodes, keys, faults)
+	for _, n := range c.Nodes {
+		idle, what, contrast := c.findIdleness(nodes[n], nodes, unservedKey)
+		if contrast == "" {
+			continue
+		}
+
+		remedy := cmp.Or(c.Remedies[n], "class its answer `is: not-leader`, or give it a role that serves no clients")
+		return checker.Verdict{
+			Property: c.Name(), Summary: checker.NothingProved,
+			Reason: fmt.Sprintf("%s never served %s, although %s (if that is by design, %s). It failed %s without any fault on it; %s",
+				n, what, contrast, remedy, textfmt.Count(idle.failures, "request"), checker.Cause(idle.lastFailure)),
 		}
 	}
 	return valid
+}
+
+// markServed notes which classes of requests each node has served. It reports true, and stops early, once every node has
+// served all the classes that occurred so far.
+func markServed(nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []history.Op]) bool {
+	var hasReads, hasUpdates bool
+	for _, ops := range keys {
+		for i := range ops {
+			op := &ops[i]
+			if s := nodes[op.Node]; s != nil && op.Outcome == history.OK && op.In.F != history.Follow {
+				s.classOf(op).hasServed = true
+				hasReads, hasUpdates = hasReads || s.reads.hasServed, hasUpdates || s.updates.hasServed
+			}
+		}
+
+		allServe := hasReads || hasUpdates
+		for _, s := range nodes {
+			allServe = allServe && s.reads.hasServed == hasReads && s.updates.hasServed == hasUpdates
+		}
+		if allServe {
+			return true
+		}
+	}
+	return false
+}
+
+// findIdleness returns the requests that s never served, and a noun for them. contrast is the fact that sets s apart from a
+// follower that refuses like all others, or "" if there is none.
+func (c NoIdleNode) findIdleness(
+	s *nodeService, nodes map[history.NodeID]*nodeService, unservedKey string,
+) (idle nodeRequests, what, contrast string) {
+	var byReads, byUpdates string
+	for _, n := range slices.Backward(c.Nodes) {
+		sideBySide := string(n) + " and another node served the same keys side by side"
+		if nodes[n].reads.takesTurns() {
+			byReads = sideBySide
+		}
+		if nodes[n].updates.takesTurns() {
+			byUpdates = sideBySide
+		}
+	}
+
+	all := nodeRequests{failures: s.reads.failures + s.updates.failures, lastFailure: s.reads.lastFailure}
+	if s.updates.failures > 0 && s.updates.lastFailure.Invoke >= all.lastFailure.Invoke {
+		all.lastFailure = s.updates.lastFailure
+	}
+
+	switch {
+	case !s.reads.hasServed && !s.updates.hasServed && all.failures >= idleRequestsMin:
+		return all, "a request", cmp.Or(byReads, byUpdates, unservedKey)
+	case !s.reads.hasServed && s.reads.failures >= idleClassRequestsMin:
+		return s.reads, "a read", byReads
+	case !s.updates.hasServed && s.updates.failures >= idleClassRequestsMin:
+		return s.updates, "an update", byUpdates
+	default:
+		return nodeRequests{}, "", ""
+	}
 }
 
 // newService returns the record of a node whose requests are yet to be counted.
@@ -126,39 +184,36 @@ func mayHit(fault history.Span, n history.NodeID) bool {
 	return !hasTargets || names(fault.Targets) || slices.ContainsFunc(slices.Collect(fault.Links.Elements()), names)
 }
 
-// count adds all requests to the records of their nodes. It returns the fact that sets an idle node apart from a follower
-// that refuses like all others, or "" if there is none.
+// count adds all requests to the records of their nodes. It returns a clause on a key that no node served, or "".
 func (c NoIdleNode) count(
 	nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []history.Op], faults []history.Span,
-) (contrast string) {
+) (unservedKey string) {
 	for key, ops := range keys {
-		var success *history.Op // the latest on this key
+		var lastRead, lastUpdate *history.Op // the latest successes on this key
 		failedReaders := map[history.NodeID]bool{}
 		for i := range ops {
-			op := &ops[i]
+			op, success := &ops[i], &lastUpdate
+			if op.In.F.Looks() {
+				success = &lastRead
+			}
+
 			if s := nodes[op.Node]; s != nil && s.owesAnswer(op) {
-				s.add(op, success, faults)
+				s.add(op, *success, faults)
 				if op.In.F == history.Read {
 					failedReaders[op.Node] = true
 				}
 			}
 			if op.Outcome == history.OK {
-				success = op
+				*success = op
 			}
 		}
 
 		// In a sharded store, the keys of an idle node are left without service.
-		if success == nil && len(failedReaders) == len(nodes) {
-			contrast = "no other node served the key " + key + " either, so that key may be its own"
+		if lastRead == nil && lastUpdate == nil && len(failedReaders) == len(nodes) {
+			unservedKey = "no other node served the key " + key + " either, so that key may be its own"
 		}
 	}
-
-	for _, n := range c.Nodes {
-		if nodes[n].reads.takesTurns() || nodes[n].updates.takesTurns() {
-			return string(n) + " and another node served the same keys side by side"
-		}
-	}
-	return contrast
+	return unservedKey
 }
 
 // owesAnswer reports whether op reached the node while no fault hit it, and says something about its service.
@@ -168,13 +223,14 @@ func (s *nodeService) owesAnswer(op *history.Op) bool {
 	return op.In.F != history.Follow && !wasNotSent && !slices.ContainsFunc(s.faults, overlaps)
 }
 
-// add counts a request. success is the latest earlier one on its key that succeeded, or nil.
+// add counts a request. success is the latest earlier one of its class on its key that succeeded, or nil.
 func (s *nodeService) add(op, success *history.Op, faults []history.Span) {
+	class := s.classOf(op)
 	isRejoining := s.rejoinedAt-rejoinTime <= op.Start && op.Start < s.rejoinedAt
 	if op.Outcome != history.OK && !op.EndedWith(history.NotLeader) && !isRejoining {
-		s.failures++
-		if op.Invoke >= s.lastFailure.Invoke {
-			s.lastFailure = *op
+		class.failures++
+		if op.Invoke >= class.lastFailure.Invoke {
+			class.lastFailure = *op
 		}
 	}
 
@@ -184,10 +240,6 @@ func (s *nodeService) add(op, success *history.Op, faults []history.Span) {
 		return
 	}
 
-	class := &s.updates
-	if op.In.F.Looks() {
-		class = &s.reads
-	}
 	switch {
 	case op.Outcome != history.OK:
 		class.refusals++

@@ -54,3 +54,35 @@ func TestAnIdleNodeCountsOnlyBesideAServingFollower(t *testing.T) {
 		require.Equal(t, c.want, v.Status, "%s: %s", name, v.Reason)
 	}
 }
+
+func TestANodeMayLackOnlyTheRequestsThatAllFollowersRefuse(t *testing.T) {
+	nodes := []history.NodeID{"n1", "n2", "n3"}
+	for name, c := range map[string]struct {
+		readers, writers int // the first so many nodes serve
+		want             string
+	}{
+		"all serve":                  {3, 3, ""},
+		"only the leader updates":    {3, 1, ""},
+		"only the leader reads":      {1, 3, ""},
+		"one follower fails reads":   {2, 3, "n3 never served a read"},
+		"one follower fails updates": {3, 2, "n3 never served an update"},
+	} {
+		var h history.History
+		for i := range 600 {
+			node, f, servers := i%3, history.Read, c.readers
+			if i/3%2 == 1 {
+				f, servers = history.Write, c.writers
+			}
+			op := history.Op{ID: i, Invoke: 2 * i, Complete: 2*i + 1, Node: nodes[node], Outcome: history.OK, In: history.Input{F: f}}
+			if node >= servers {
+				op.Outcome = history.Failed
+			}
+			op.Start, op.End = time.Duration(i)*time.Millisecond, time.Duration(i)*time.Millisecond
+			h.Ops = append(h.Ops, op)
+		}
+
+		v := NoIdleNode{Nodes: nodes}.Scan(h.ByKey(), nil)
+		require.Equal(t, c.want == "", v.Status == checker.Valid, "%s: %s", name, v.Reason)
+		require.Contains(t, v.Reason, c.want, name)
+	}
+}
