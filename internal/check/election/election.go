@@ -93,7 +93,7 @@ func reliableAnswers(answers []Poll) (reliable []Poll) {
 
 	first, latest := map[history.NodeID]Poll{}, map[history.NodeID]Poll{}
 	firstNamed := map[nodeTerm]history.NodeID{}
-	isMutual := mutualAnswers(answers)
+	isMutual, isContested := mutualAnswers(answers), contestedClaims(answers)
 	for i, o := range answers {
 		if first[o.Node].leader() != o.leader() {
 			first[o.Node] = o
@@ -114,7 +114,7 @@ func reliableAnswers(answers []Poll) (reliable []Poll) {
 		isContradicted := leader.Leads && leader.Term > o.Term
 		isHearsay := !o.Leads && (hasSwitched || hasStaleLeader || isContradicted)
 
-		if isMutual[i] || !hasStaleTerm[i] && !isHearsay {
+		if isMutual[i] || isContested[i] || !hasStaleTerm[i] && !isHearsay {
 			reliable = append(reliable, o)
 		}
 	}
@@ -134,6 +134,40 @@ func mutualAnswers(answers []Poll) []bool {
 		isMutual[i] = !o.Leads && following[Poll{Node: o.Follows, Follows: o.Node, Term: o.Term, Asked: o.Asked}]
 	}
 	return isMutual
+}
+
+// termLagMax is how long a lagging term explains that a new leader claims the term which its predecessor still claims.
+const termLagMax = time.Second
+
+// contestedClaims marks the answers in which two nodes claim one term in the same polls, for longer than termLagMax.
+func contestedClaims(answers []Poll) []bool {
+	type termPoll struct {
+		term  uint64
+		asked time.Duration
+	}
+	claims := map[termPoll]int{}
+	contests := map[uint64]history.Period{} // by term: from the first poll with two claims to the last
+	for _, o := range answers {
+		if !o.Leads {
+			continue
+		}
+
+		claims[termPoll{o.Term, o.Asked}]++
+		if claims[termPoll{o.Term, o.Asked}] == 2 {
+			contest, hasBegun := contests[o.Term]
+			if !hasBegun {
+				contest.From = o.Asked
+			}
+			contests[o.Term] = history.Period{From: contest.From, To: o.Asked}
+		}
+	}
+
+	isContested := make([]bool, len(answers))
+	for i, o := range answers {
+		contest := contests[o.Term]
+		isContested[i] = o.Leads && claims[termPoll{o.Term, o.Asked}] > 1 && contest.To-contest.From > termLagMax
+	}
+	return isContested
 }
 
 // leader returns the node that leads according to this answer, or "".
