@@ -109,6 +109,26 @@ func TestWordsOfTheNetworkExcuseNoDeath(t *testing.T) {
 	}
 }
 
+func TestAnExceptionThatReachesTheWebServerHasEndedItsHandler(t *testing.T) {
+	caughtIn := func(file, function string) string {
+		return "Error handling request\nTraceback (most recent call last):\n  File \"" + file + "\", line 3, in " + function + "\n"
+	}
+
+	for file, function := range map[string]string{
+		"flask/app.py": "wsgi_app", "django/core/handlers/exception.py": "inner", "aiohttp/web_protocol.py": "_handle_request",
+		"uvicorn/protocols/http/h11_impl.py": "run_asgi", "tornado/web.py": "_execute", "gunicorn/workers/sync.py": "handle",
+	} {
+		traceback := caughtIn("/usr/lib/python3/dist-packages/"+file, function)
+		require.Equal(t, Bug, causeOfDeath(t, traceback+"KeyError: 'k1'\n"), file)
+		require.Equal(t, Network, causeOfDeath(t, traceback+pythonReset+"\n"), file)
+	}
+
+	// The store's own code has caught these, or has registered a handler for them.
+	for file, function := range map[string]string{"kv.py": "handle", "flask/app.py": "full_dispatch_request"} {
+		require.False(t, reportsOf(caughtIn(file, function) + "KeyError: 'k1'\n")[0].Died(), file)
+	}
+}
+
 func TestADiskErrorDoesNotExcuseItsHandler(t *testing.T) {
 	failed := pythonThread("OSError: [Errno 5] Input/output error")
 	require.Equal(t, Other, causeOfDeath(t, failed+pythonContext+pythonTraceback("kv.Gap: 7")))

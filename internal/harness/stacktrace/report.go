@@ -55,6 +55,7 @@ const (
 var (
 	// variableData matches a quotation, or a word with a digit or a character that is hard to type.
 	variableData = regexp.MustCompile(`'[^']*'|"[^"]*"|[^\s:(]*[^\sA-Za-z_.:;,()-]\S*`)
+	typeInJSON   = regexp.MustCompile(`^[A-Za-z_.]+"`)
 	wildcards    = regexp.MustCompile(`\.\*([\s:(),\\]*\.\*)*`)
 	bareType     = regexp.MustCompile(`^(\w|\\\.)+$`)
 	openEnd      = regexp.MustCompile(`([\s:]|\\[()]|\.\*)+$`)
@@ -103,7 +104,10 @@ func anchorType(pattern, line string) string {
 func Generalize(text string, mask func(string) string) string {
 	key := unmaskedStart(text, mask)
 
-	fixedParts := variableData.Split(key, -1)
+	// In a line of JSON, the quotation mark behind a type would make the type pass for data.
+	quotedType := strings.TrimSuffix(typeInJSON.FindString(key), `"`)
+	fixedParts := variableData.Split(key[len(quotedType):], -1)
+	fixedParts[0] = quotedType + fixedParts[0]
 	for i, part := range fixedParts {
 		fixedParts[i] = regexp.QuoteMeta(part)
 	}

@@ -47,6 +47,13 @@ func TestThePatternOfATypeHidesNoOtherDeath(t *testing.T) {
 	}
 }
 
+func TestThePatternOfALineOfJSONKeepsTheType(t *testing.T) {
+	const line = `{"level":"error","err":{"name":"ReferenceError","message":"foo is not defined"}}`
+	pattern := reportsOf(line + "\n")[0].Pattern(func(text string) string { return text })
+	require.Regexp(t, pattern, line)
+	require.NotRegexp(t, pattern, "AssertionError: the log is not sorted")
+}
+
 func TestThePatternOfAFailedRequestHidesNoErrorOfTheStore(t *testing.T) {
 	pattern := reportsOf(pythonThread(pythonReset))[0].Pattern(strings.Clone)
 	require.Regexp(t, pattern, "TimeoutError: timed out")

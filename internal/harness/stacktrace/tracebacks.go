@@ -23,6 +23,10 @@ var (
 	pythonFrame    = regexp.MustCompile(`^  File "(.*)", line \d+, in (.*)`)
 	// poolSource matches the files in which Python's pools catch the exception that has ended a task.
 	poolSource = regexp.MustCompile(`concurrent.futures.(thread|process)\.py$|multiprocessing.pool\.py$`)
+	// webServerFrame matches the file and the function in which a web server catches the exception that has ended a handler.
+	webServerFrame = regexp.MustCompile(`(?:flask.app\.py wsgi_app|django.core.handlers.exception\.py inner` +
+		`|aiohttp.web_protocol\.py _handle_request|uvicorn.protocols.http.\w+\.py run_asgi|tornado.web\.py _execute` +
+		`|gunicorn.workers.\w+\.py handle)$`)
 	// pythonChain matches the line between two tracebacks of a chain. The first is the cause of the second, or its context.
 	pythonChain = regexp.MustCompile(`^(The above exception was the direct cause|During handling of the above exception)`)
 	// groupMargin matches the margin of the tracebacks in an exception group.
@@ -145,7 +149,7 @@ func (t *tracebacks) noteException(r Report, line string) bool {
 }
 
 // noteFrame takes in an indented line of a traceback. A traceback begins with the frame that caught the exception. If that
-// is where Python begins a thread, a task or a process, the program did not.
+// is where Python begins a thread, a task or a process, or where a web server calls a handler, the program did not.
 func (t *tracebacks) noteFrame(line string) {
 	frame := pythonFrame.FindStringSubmatch(line)
 	if frame == nil || !t.needsFrame {
@@ -154,7 +158,7 @@ func (t *tracebacks) noteFrame(line string) {
 
 	t.needsFrame = false
 	switch file, function := frame[1], frame[2]; {
-	case function == "_bootstrap_inner", function == "_bootstrap":
+	case function == "_bootstrap_inner", function == "_bootstrap", webServerFrame.MatchString(file + " " + function):
 		t.entry = Thread
 	case function == "<module>", function == "_run_module_as_main":
 		t.entry = Process
