@@ -155,9 +155,13 @@ func (v *Text) addExplanation(checks checker.Verdict) (namesFault bool) {
 		}
 		isFirstOnFault := !namesFault && slices.ContainsFunc(faults, isQuoted)
 		namesFault = namesFault || isFirstOnFault
-		if i == 0 || isFirstOnFault || checks.Status != checker.Invalid {
+
+		switch {
+		case i == 0 && checks.Status == checker.Unknown:
+			v.Add(RankDoubt, "  %s", sentence)
+		case i == 0 || isFirstOnFault || checks.Status != checker.Invalid:
 			v.Add(RankEssential, "  %s", sentence)
-		} else {
+		default:
 			v.Add(RankExplanation, "  %s", sentence)
 		}
 	}

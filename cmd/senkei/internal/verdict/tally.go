@@ -95,7 +95,9 @@ func (v *Text) addExample(e ExampleRun) {
 	} else if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
 		v.Add(RankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
-	} else if cause := cmp.Or(e.Cause, tally.Reason(r.Checks)); cause != "" {
+	} else if cause := cmp.Or(e.Cause, tally.Reason(r.Checks)); cause != "" && r.Verdict != "" && r.Checks.Status == checker.Unknown {
+		v.Add(RankDoubt, "  %s", cause)
+	} else if cause != "" {
 		v.Add(RankEssential, "  %s", cause)
 		v.paragraphs[len(v.paragraphs)-1].endsInQuote = r.NodeFailed()
 	}

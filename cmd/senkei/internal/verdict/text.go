@@ -23,6 +23,7 @@ const (
 	Columns       = 100
 	ValidLinesMax = 5
 	otherLinesMax = 12
+	doubtLinesMax = 6 // the further lines of a RankDoubt come on top of the limit
 )
 
 // These bound the warnings that are printed without --verbose.
@@ -39,6 +40,7 @@ const (
 	RankList                    // likewise: what was left out
 	RankGroups                  // the symptoms, however many; they stand above the verdict
 	RankLink                    // the report and the next command; always printed, and never abridged
+	RankDoubt                   // why a run is unknown; never abridged, because it ends in the line that settles that
 	RankEssential               // the headline, the cause, the fault and the remedy; abridged until all of them fit
 	RankProof                   // the operations of a violation, or the faults of a pass; always printed, beyond the limit if need be
 	RankFact                    // what a failed run recorded; abridged, and skipped if it does not fit
@@ -163,10 +165,12 @@ func (v *Text) abridge() []paragraph {
 	byRank := map[Rank][]int{}
 	for i, p := range v.paragraphs {
 		byRank[p.rank] = append(byRank[p.rank], i)
-		if p.rank == RankLink {
+		switch {
+		case p.rank == RankLink:
 			room--
-		}
-		if p.rank > RankLink {
+		case p.rank == RankDoubt:
+			room -= min(p.height(), doubtLinesMax)
+		case p.rank > RankDoubt:
 			shown[i].text = ""
 		}
 	}

@@ -24,3 +24,17 @@ func TestALongPathTakesNoWordsFromAVerdict(t *testing.T) {
 	require.Contains(t, short, "Faults: 2 kills")
 	require.Equal(t, short, printWithReport(strings.Repeat("/folder", 60)+"/report.html"))
 }
+
+func TestALongQuotationDoesNotHideTheLineThatSettlesARun(t *testing.T) {
+	reason := `n2 logged "` + strings.Repeat("at cut (log.js:7) ", 50) + `". If that is harmless, put ` + "`logs: {allow: [cut]}`"
+	checks := checker.Verdict{Summary: checker.NothingProved, Reason: reason}
+	v := New(checks.Status, "UNKNOWN", checks.Summary)
+	v.addExplanation(checks)
+	v.AddCode(RankLink, "Report", "report.html")
+	v.Add(RankEssential, "Faults: 2 kills")
+
+	var out strings.Builder
+	v.Print(&out, false)
+	require.Contains(t, out.String(), reason)
+	require.Contains(t, out.String(), "Faults: 2 kills")
+}
