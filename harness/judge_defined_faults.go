@@ -47,7 +47,7 @@ func acceptedMaintenance(kinds nemesis.Table) RunProperty {
 			}
 			return asProperty(metadataProperty{"maintenance", func() checker.Verdict {
 				return unproved("the store never answered the maintenance request %s, although no fault disturbed it. "+
-					"If that request is only slow, leave it out of the schedule, or pass `--skip %[1]s`", kind)
+					"If that request is only slow, or has no answer by design, leave it out of the schedule, or pass `--skip %[1]s`", kind)
 			}})
 		}
 

@@ -87,6 +87,7 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		e.Sentences = append([]string{v.Reason}, e.Sentences...)
 	case isOverdue:
 		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, a.describeSilence(overdue)
+		v.Reason += " (if the store may take so long, raise `times.recover`; if not, give the step `expect: {available: true}`)"
 	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
 		v.Status, v.Summary = checker.Unknown, checker.NothingProved
 		v.Kind = checker.ThinEvidence

@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"senkei/history"
 )
@@ -112,11 +113,16 @@ func (d *Description) quotedPattern(text string, isWhole bool) string {
 	text = trimNewline(text)
 	masked := d.redact(text)
 
+	// A whole message may come again with other numbers. Without a letter, such a pattern might fit a sound value.
+	hasVariableNumbers := isWhole && len(text) <= bytesMax/2 && strings.ContainsFunc(text, unicode.IsLetter)
+
 	pattern := "^"
 	for i, c := range text {
 		switch {
 		case len(pattern) > bytesMax || !strings.HasPrefix(masked, text[:i+1]):
 			return "'" + pattern + "'"
+		case hasVariableNumbers && '0' <= c && c <= '9':
+			pattern = strings.TrimSuffix(pattern, `\d+`) + `\d+`
 		case c < ' ' || c > '~' || c == '\'' || c == ' ' && strings.HasSuffix(pattern, " "):
 			pattern += fmt.Sprintf(`\x{%x}`, c)
 		default:
