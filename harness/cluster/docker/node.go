@@ -94,7 +94,7 @@ func (c *Cluster) state(ctx context.Context, p *program) (*container.State, erro
 		p.crashes = append(p.crashes, cluster.ExitError{
 			Text:   p.name + " " + how,
 			Line:   line,
-			Killed: info.State.OOMKilled || slices.Contains(cluster.OutsideSignals, syscall.Signal(info.State.ExitCode-128)),
+			Killed: info.State.OOMKilled || slices.Contains(live.OutsideSignals, syscall.Signal(info.State.ExitCode-128)),
 		})
 	}
 	return info.State, nil

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/live"
 	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
@@ -112,10 +113,10 @@ func (p *program) runningProcess() (*process, error) {
 	return nil, errors.New(why)
 }
 
-// isKilledStatus reports whether status is how package os describes a process that one of [cluster.OutsideSignals] ended,
+// isKilledStatus reports whether status is how package os describes a process that one of [live.OutsideSignals] ended,
 // or a shell whose child it ended.
 func isKilledStatus(status string) bool {
-	return slices.ContainsFunc(cluster.OutsideSignals, func(signal syscall.Signal) bool {
+	return slices.ContainsFunc(live.OutsideSignals, func(signal syscall.Signal) bool {
 		return status == "signal: "+signal.String() || status == fmt.Sprintf("exit status %d", 128+int(signal))
 	})
 }

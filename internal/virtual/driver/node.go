@@ -120,7 +120,7 @@ func (n *node) watch(p *program, process *world.Process) {
 		exit, hasFailed := errors.AsType[*world.ExitError](process.Err())
 		n.crashes = append(n.crashes, cluster.ExitError{
 			Text: p.exitStatus("exited on its own") + "; " + clause, Line: line,
-			Killed: hasFailed && slices.Contains(cluster.OutsideSignals, exit.Signal),
+			Killed: hasFailed && slices.Contains(live.OutsideSignals, exit.Signal),
 		})
 	}
 }
