@@ -123,6 +123,16 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 	}
 }
 
+// withSharedTermFirst moves an unknown verdict of oneLeaderPerTerm ahead of the others. The nodes may never have agreed on a
+// leader because a term had two, and only this verdict names the line that settles that.
+func withSharedTermFirst(all []checker.Verdict) []checker.Verdict {
+	i := slices.IndexFunc(all, func(v checker.Verdict) bool { return v.Status == checker.Unknown && v.Kind == election.SharedTermKind })
+	if i < 0 {
+		return all
+	}
+	return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+}
+
 // electionPolls returns the answers in which no term may have two leaders.
 func (t Test) electionPolls(seen []expect.Observation, applied nemesis.Schedule) (polls []election.Poll) {
 	// A store that keeps nothing has declared that a crash takes its votes.

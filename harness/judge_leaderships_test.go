@@ -111,6 +111,7 @@ func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
 	const takeover = "117 217 317, 117 217 317, 117 227 327, 117 227 327"
 	v := judgeTerms(t, Test{Described: true}, nil, takeover)
 	require.Equal(t, checker.Unknown, v.Status)
+	v = checker.Merge("run", withSharedTermFirst([]checker.Verdict{unproved("the nodes did not agree on a leader"), v})...)
 
 	var settled []checker.Status
 	for _, line := range regexp.MustCompile("`(terms: .*?)`").FindAllStringSubmatch(v.Reason, -1) {

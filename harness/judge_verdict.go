@@ -8,7 +8,6 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/check/changes"
-	"senkei/internal/check/election"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/check/violation"
@@ -271,10 +270,8 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 		j.result.Expectations = slices.DeleteFunc(j.result.Expectations, isUndecided)
 	}
 
-	// The nodes may never have agreed on a leader because a term had two. Only that verdict names the line that settles it.
-	isSharedTerm := func(v checker.Verdict) bool { return v.Status == checker.Unknown && v.Kind == election.SharedTermKind }
-	if i := slices.IndexFunc(all, isSharedTerm); i > 0 && !j.test.wasStopped() {
-		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	if !j.test.wasStopped() {
+		all = withSharedTermFirst(all)
 	}
 	all = j.addAnswerCheck(all, h)
 

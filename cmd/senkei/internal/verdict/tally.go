@@ -89,13 +89,15 @@ func (v *Text) addExample(e ExampleRun) {
 		test, _ = harness.Dir(e.Dir).ReadTest()
 	}
 	namesFault := false
+	isUnknown := r.Verdict != "" && r.Checks.Status == checker.Unknown
+
 	// The run's own explanation is the fuller one, unless e.cause also explains a broken invariant.
 	if e.isSecondary {
 		v.Add(RankEssential, "  %s", strings.TrimSpace(e.Cause+" The report begins with another failure of this run."))
 	} else if checker.CoreOf(r.Checks.Evidence) != nil && test.Broken == "" {
 		v.Add(RankEssential, "  %s", textfmt.Sentence(r.Checks.Summary))
 		namesFault = v.addExplanation(r.Checks)
-	} else if cause := cmp.Or(e.Cause, tally.Reason(r.Checks)); cause != "" && r.Verdict != "" && r.Checks.Status == checker.Unknown {
+	} else if cause := cmp.Or(e.Cause, tally.Reason(r.Checks)); cause != "" && isUnknown {
 		v.Add(RankDoubt, "  %s", cause)
 	} else if cause != "" {
 		v.Add(RankEssential, "  %s", cause)
