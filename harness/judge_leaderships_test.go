@@ -94,6 +94,7 @@ func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
 		"another store, in one poll":       {described, nil, "117 217, 117 227", valid},
 		"another store, in two polls":      {described, nil, usurpedTerm, invalid},
 		"the new term comes late":          {described, nil, "117 217 317, 117 217 317, 227 327, 227 327, 228 328", valid},
+		"its leader dies before it":        {described, nil, "117 217 317, 117 217 317, 227 327, 227 327, 328", valid},
 		"it comes late to a rival":         {described, nil, usurpedTerm + ", 128 228 328", valid},
 		"it comes too late for that":       {described, nil, usurpedTerm + ", 117 227 317, 128 228 328", unknown},
 		"a disk was lost before":           {reference, at(1, nemesis.Replace{Targets: n3}), usurpedTerm, unknown},

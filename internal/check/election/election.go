@@ -47,6 +47,8 @@ type nodeTerm struct {
 // FindSharedTerm returns the first term for which the answers show two leaders, each in at least pollsMin polls.
 //
 // The leaders that followers name count too, because two leaders may depose each other before either is asked.
+//
+// A pollsMin above 1 is for stores that may read their leader and their term at different moments.
 func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 	type sighting struct {
 		first  Poll
@@ -56,7 +58,12 @@ func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 	sightings := map[nodeTerm]sighting{}
 	leaders := map[uint64]Poll{}
 
-	for _, o := range reliableAnswers(answers) {
+	var isLagging map[nodeTerm]bool
+	if pollsMin > 1 {
+		isLagging = laggingLeaders(answers)
+	}
+
+	for _, o := range reliableAnswers(answers, isLagging) {
 		key := nodeTerm{o.leader(), o.Term}
 		s, isKnown := sightings[key]
 		if !isKnown {
@@ -79,7 +86,8 @@ func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 }
 
 // reliableAnswers returns the answers that name a leader and a term, unless the two may not belong together.
-func reliableAnswers(answers []Poll) (reliable []Poll) {
+// They do not for the pairs in isLagging.
+func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Poll) {
 	// Some stores, such as etcd, report the term of the last applied entry, which lags after an election. The node then
 	// goes on to name the same leader in a higher term.
 	hasStaleTerm := make([]bool, len(answers))
@@ -88,7 +96,7 @@ func reliableAnswers(answers []Poll) (reliable []Poll) {
 		if last[o.Node].leader() != o.leader() {
 			last[o.Node] = o
 		}
-		hasStaleTerm[i] = o.Term < last[o.Node].Term
+		hasStaleTerm[i] = o.Term < last[o.Node].Term || isLagging[nodeTerm{o.leader(), o.Term}]
 	}
 
 	first, latest := map[history.NodeID]Poll{}, map[history.NodeID]Poll{}
@@ -138,6 +146,22 @@ func mutualAnswers(answers []Poll) []bool {
 
 // termLagMax is how long a lagging term explains that a new leader claims the term which its predecessor still claims.
 const termLagMax = time.Second
+
+// laggingLeaders returns the leaders that some node named in an old term for a short time, and then in a higher one. That also
+// explains the answers of a node that crashed before its own term had caught up.
+func laggingLeaders(answers []Poll) map[nodeTerm]bool {
+	isLagging := map[nodeTerm]bool{}
+	first := map[history.NodeID]Poll{} // by node: the first of its successive answers with the same leader
+	for _, o := range answers {
+		switch since := first[o.Node]; {
+		case since.leader() != o.leader():
+			first[o.Node] = o
+		case o.Term > since.Term && o.Asked-since.Asked <= 2*termLagMax: // a poll may be late
+			isLagging[nodeTerm{o.leader(), since.Term}] = true
+		}
+	}
+	return isLagging
+}
 
 // contestedClaims marks the answers in which two nodes claim one term in the same polls, for longer than termLagMax.
 func contestedClaims(answers []Poll) []bool {
