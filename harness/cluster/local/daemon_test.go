@@ -76,7 +76,7 @@ func TestADaemonThatDiesIsACrash(t *testing.T) {
 
 func TestOnlySomeSignalsComeFromOutside(t *testing.T) {
 	for ending, want := range map[string]bool{
-		"kill -HUP $$": true, "kill -TERM $$": true, "exit 130": true, "exit 137": true, "kill -SEGV $$": false, "exit 1": false,
+		"kill -KILL $$": true, "exit 129": true, "exit 130": true, "exit 137": true, "kill -SEGV $$": false, "exit 1": false,
 	} {
 		err := exec.Command("sh", "-c", ending).Run()
 		require.Equal(t, want, isKilledStatus(err.Error()), ending)
