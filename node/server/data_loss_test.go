@@ -39,7 +39,13 @@ func clusterWithDiskNames(t *testing.T) (c *cluster, follower *node, before stor
 		require.Eventually(t, func() bool {
 			leader, _ := c.leader().server.Status()
 			follows, _ := follower.server.Status()
-			return follows.Applied == leader.LastIndex
+
+			// The follower can apply an entry before the leader has seen its acknowledgement.
+			hasAcknowledged := false
+			for _, p := range leader.Peers {
+				hasAcknowledged = hasAcknowledged || p.ID == follower.id && p.Match == leader.LastIndex
+			}
+			return hasAcknowledged && follows.Applied == leader.LastIndex
 		}, waitMax, time.Millisecond)
 	}
 	put("1")
