@@ -43,10 +43,9 @@ func TestAClientProgramFindsABugOfTheStore(t *testing.T) {
 	}
 }
 
-func TestAFailureOfAClientProgramIsItsOwn(t *testing.T) {
+func TestAHangOfAClientProgramIsItsOwn(t *testing.T) {
 	s := newSimulator(t)
 	for defect, want := range map[string]string{
-		"panic": `ended without an answer, and said: panic: the client is confused`,
 		"block": `hung without asking the store, in main.misbehave \(.*client/main.go:\d+\)`,
 		"spin":  `ended in a loop that never blocks, in main.misbehave`,
 	} {
@@ -56,6 +55,24 @@ func TestAFailureOfAClientProgramIsItsOwn(t *testing.T) {
 		require.Contains(t, s.read(s.latest(), "history.jsonl"), `"error_kind":"client-failed"`)
 		require.NoFileExists(t, filepath.Join(s.latest(), "nodes", "client.log"))
 	}
+}
+
+func TestAPanicOfAClientProgramIsUnknownUntilItIsAllowed(t *testing.T) {
+	const allow = "logs: {allow: ['panic: the client is confused']}"
+	s := newSimulator(t)
+	t.Chdir(copyGoStore(t, repository))
+	args := []string{
+		"run", "client.yaml", "--runtime=sim", "--seed=1", "--time=3s", "--rate=50", "--nemesis=none", "--set=client_defect=panic",
+	}
+
+	require.Contains(t, oneLine(s.run(cli.ExitUnknown, args...)), "put `"+allow+"` in the description")
+
+	require.NoError(t, os.WriteFile("client.yaml", []byte(readText(t, "client.yaml")+allow+"\n"), 0o644))
+	out := oneLine(s.run(0, args...))
+	require.Contains(t, out, "The client program crashed or hung in 1 operation")
+	require.Contains(t, out, "ended without an answer, and said: panic: the client is confused")
+	require.Contains(t, s.read(s.latest(), "history.jsonl"), `"error_kind":"client-failed"`)
+	require.NoFileExists(t, filepath.Join(s.latest(), "nodes", "client.log"))
 }
 
 func TestAClientProgramThatPrintsForEverEndsTheRun(t *testing.T) {
