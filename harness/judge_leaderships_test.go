@@ -108,6 +108,18 @@ func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
 	}
 }
 
+func TestACandidateThatNamesItsOldLeaderExcusesNoSharedTerm(t *testing.T) {
+	for name, polls := range map[string]string{
+		"it wins the next term":   "117 217, 117 217, 117 227 327, 117 227 327, 328, 138 238 338",
+		"its leader came first":   "117 217 317, 117 217 318, 227, 227",
+		"its leader led for long": "117 217, 117 217, 227, 227, 227 327, 227 328",
+	} {
+		t.Run(name, func(t *testing.T) {
+			require.NotEqual(t, checker.Valid, judgeTerms(t, Test{Described: true}, nil, polls).Status)
+		})
+	}
+}
+
 func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
 	const takeover = "117 217 317, 117 217 317, 117 227 327, 117 227 327"
 	v := judgeTerms(t, Test{Described: true}, nil, takeover)

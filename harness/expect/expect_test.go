@@ -226,6 +226,21 @@ func TestExpectationVerdicts(t *testing.T) {
 	said.Equal(t, "expectations")
 }
 
+func TestALaggingTermMissesNoExpectationOfOneLeader(t *testing.T) {
+	// n2 wins term 2 at 6 s. Until 9 s it reports term 1, and n1 has not heard of it.
+	lagging := func(n history.NodeID, at float64) cluster.Status {
+		s := growing(n, at)
+		if at >= 9 || at >= 6 && n != "n1" {
+			s.Leader, s.Leads = "n2", n == "n2"
+		}
+		if at >= 9 {
+			s.Term = 2
+		}
+		return s
+	}
+	require.Equal(t, checker.Valid, newScene(lagging, write(1, 1.1, history.OK)).judge("leader: one").Status)
+}
+
 func TestAFaultThatWasNeverInForceProvesNothing(t *testing.T) {
 	s := newScene(growing, write(1, 1.1, history.OK))
 	s.history.Faults = nil

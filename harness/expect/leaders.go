@@ -85,12 +85,12 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 		return seen.tooFewAnswers(from, window.End)
 	}
 
-	// A missed expectation is a violation in any store, so only the leaders' own answers count.
+	// A missed expectation is a violation in any store, so only the leaders' own answers count, and no term that may lag.
 	var polls []election.Poll
 	for _, o := range answers {
 		polls = append(polls, election.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.Term})
 	}
-	if shared, found := election.FindSharedTerm(polls, 1); found {
+	if shared, found := election.FindSharedTerm(election.WithoutStaleTerms(polls), 1); found {
 		second := answers[slices.Index(polls, shared.Second)]
 		return violated("one leader was expected; %s and %s both led%s, at %s",
 			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))

@@ -85,23 +85,36 @@ func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 	return SharedTerm{}, false
 }
 
-// reliableAnswers returns the answers that name a leader and a term, unless the two may not belong together.
-// They do not for the pairs in isLagging.
-func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Poll) {
-	// Some stores, such as etcd, report the term of the last applied entry, which lags after an election. The node then
-	// goes on to name the same leader in a higher term.
-	hasStaleTerm := make([]bool, len(answers))
+// WithoutStaleTerms returns the answers whose term their node did not correct afterwards, however late.
+func WithoutStaleTerms(answers []Poll) (current []Poll) {
+	for i, isStale := range staleTerms(answers) {
+		if !isStale {
+			current = append(current, answers[i])
+		}
+	}
+	return current
+}
+
+// staleTerms marks the answers after which their node went on to name the same leader in a higher term. Some stores, such as
+// etcd, report the term of the last applied entry, which lags after an election.
+func staleTerms(answers []Poll) []bool {
+	isStale := make([]bool, len(answers))
 	last := map[history.NodeID]Poll{} // by node: the last of its successive answers with the same leader
 	for i, o := range slices.Backward(answers) {
 		if last[o.Node].leader() != o.leader() {
 			last[o.Node] = o
 		}
-		hasStaleTerm[i] = o.Term < last[o.Node].Term || isLagging[nodeTerm{o.leader(), o.Term}]
+		isStale[i] = o.Term < last[o.Node].Term
 	}
+	return isStale
+}
 
+// reliableAnswers returns the answers that name a leader and a term, unless the two may not belong together.
+// They do not for the pairs in isLagging.
+func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Poll) {
 	first, latest := map[history.NodeID]Poll{}, map[history.NodeID]Poll{}
 	firstNamed := map[nodeTerm]history.NodeID{}
-	isMutual, isContested := mutualAnswers(answers), contestedClaims(answers)
+	isStale, isMutual, isContested := staleTerms(answers), mutualAnswers(answers), contestedClaims(answers)
 	for i, o := range answers {
 		if first[o.Node].leader() != o.leader() {
 			first[o.Node] = o
@@ -122,7 +135,8 @@ func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Po
 		isContradicted := leader.Leads && leader.Term > o.Term
 		isHearsay := !o.Leads && (hasSwitched || hasStaleLeader || isContradicted)
 
-		if isMutual[i] || isContested[i] || !hasStaleTerm[i] && !isHearsay {
+		hasStaleTerm := isStale[i] || isLagging[nodeTerm{o.leader(), o.Term}]
+		if isMutual[i] || isContested[i] || !hasStaleTerm && !isHearsay {
 			reliable = append(reliable, o)
 		}
 	}
@@ -147,17 +161,45 @@ func mutualAnswers(answers []Poll) []bool {
 // termLagMax is how long a lagging term explains that a new leader claims the term which its predecessor still claims.
 const termLagMax = time.Second
 
-// laggingLeaders returns the leaders that some node named in an old term for a short time, and then in a higher one. That also
-// explains the answers of a node that crashed before its own term had caught up.
+// laggingLeaders returns the new leaders that some node named in their predecessor's term for a short time, and then in a
+// higher one. That also explains the answers of a leader that crashed before its own term had caught up.
 func laggingLeaders(answers []Poll) map[nodeTerm]bool {
+	const lagMax = 2 * termLagMax // a poll may be late
+
+	firstLeaders := map[uint64]history.NodeID{}
+	claims := map[nodeTerm]history.Period{} // from the node's first claim of the term to its last
+	for _, o := range answers {
+		firstLeaders[o.Term] = cmp.Or(firstLeaders[o.Term], o.leader())
+		if !o.Leads {
+			continue
+		}
+
+		claim, hasClaimed := claims[nodeTerm{o.Node, o.Term}]
+		if !hasClaimed {
+			claim.From = o.Asked
+		}
+		claims[nodeTerm{o.Node, o.Term}] = history.Period{From: claim.From, To: o.Asked}
+	}
+
 	isLagging := map[nodeTerm]bool{}
 	first := map[history.NodeID]Poll{} // by node: the first of its successive answers with the same leader
 	for _, o := range answers {
-		switch since := first[o.Node]; {
-		case since.leader() != o.leader():
+		since := first[o.Node]
+		if since.leader() != o.leader() {
 			first[o.Node] = o
-		case o.Term > since.Term && o.Asked-since.Asked <= 2*termLagMax: // a poll may be late
-			isLagging[nodeTerm{o.leader(), since.Term}] = true
+			continue
+		}
+		if o.Term <= since.Term || o.Asked-since.Asked > lagMax {
+			continue
+		}
+
+		// A candidate that still names its old leader answers in the same way. Only the leader's record tells them apart.
+		key := nodeTerm{o.leader(), since.Term}
+		isSuccessor := firstLeaders[since.Term] != o.leader()
+		isBrief := claims[key].To-claims[key].From <= lagMax
+		isRival := func(other Poll) bool { return other.Leads && other.Term == o.Term && other.Node != o.leader() }
+		if isSuccessor && isBrief && !slices.ContainsFunc(answers, isRival) {
+			isLagging[key] = true
 		}
 	}
 	return isLagging
