@@ -48,7 +48,7 @@ type deleteTrial struct {
 	hasAcknowledged bool // a delete has succeeded
 	hasEmptied      bool // a key that was written and deleted has read as empty, without a tombstone before
 	tombstones      int
-	sightings       map[string]keyAnswer // by text, the tombstones that could also be corrupt values
+	sightings       map[string][]keyAnswer // by text, the tombstones that could also be corrupt values
 	unclearDeletes  int
 	obstacle        string // quotes the first answer that kept a delete from being tested
 }
@@ -119,7 +119,7 @@ func (t Test) newDeleteTrial(p Parts) *deleteTrial {
 	return &deleteTrial{
 		mayLag: t.guarantees().MayLag(), mayGoBack: t.guarantees().MayLag() || t.Crash == KeepsNothing, proposer: proposer,
 		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, isServing: map[history.NodeID]bool{},
-		sightings: map[string]keyAnswer{},
+		sightings: map[string][]keyAnswer{},
 	}
 }
 
@@ -181,7 +181,7 @@ func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
 
 	answer := newKeyAnswer(op, err)
 	if isTombstone && (op.Outcome == history.OK || op.ErrKind == history.ValueUnreadable) {
-		d.sightings[answer.describe()] = answer
+		d.sightings[answer.describe()] = append(d.sightings[answer.describe()], answer)
 	}
 
 	switch {

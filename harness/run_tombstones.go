@@ -92,20 +92,36 @@ func maskDetails(text string, nodes []history.NodeID) string {
 
 // describeDoubt says why a tombstone may as well be a corrupt value, or returns "" if none may.
 func (d *deleteTrial) describeDoubt() string {
+	// A stale read may find a key as it was before its write, so one empty read of a store that lags says little.
+	leavesNothing := d.hasEmptied && (!d.mayLag || d.hasKeyEndedEmpty())
+
 	for _, text := range slices.Sorted(maps.Keys(d.sightings)) {
+		answers := d.sightings[text]
+
 		var doubt string
 		switch {
 		case !d.hasAcknowledged:
 			doubt = "no delete was acknowledged"
-		case d.hasEmptied && !d.mayLag: // a stale read may find a key as it was before its write
+		case leavesNothing, d.hasEmptied && len(answers) == 1:
 			doubt = "other deleted keys were empty without it"
 		default:
 			continue
 		}
 		return fmt.Sprintf("an answer for a deleted key may be corrupt, as %s. %s. The store returned %s",
-			doubt, d.adviseOn(d.sightings[text]), d.sightings[text].describe())
+			doubt, d.adviseOn(answers[0]), text)
 	}
 	return ""
+}
+
+// hasKeyEndedEmpty reports whether the last reads of a written and deleted key found it empty, and none found a tombstone.
+func (d *deleteTrial) hasKeyEndedEmpty() bool {
+	isEmpty := func(a keyAnswer) bool { return a == keyAnswer{} }
+	for key, k := range d.keys {
+		if d.isWritten[key] && k.wasEmpty && !k.hasTombstone && slices.ContainsFunc(slices.Collect(maps.Values(k.latest)), isEmpty) {
+			return true
+		}
+	}
+	return false
 }
 
 // adviseOn returns the changes to the description by which one or two tombstones read as an empty key.

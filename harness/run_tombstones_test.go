@@ -24,7 +24,7 @@ func (unreadableAnswer) ErrorKind() history.ErrorKind { return history.ValueUnre
 // newTrialAfterDelete returns a trial in which the key k got a write with the given outcome, and then was deleted.
 func newTrialAfterDelete(write history.Outcome) *deleteTrial {
 	d := &deleteTrial{
-		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, sightings: map[string]keyAnswer{},
+		keys: map[string]*deletedKey{}, isWritten: map[string]bool{}, sightings: map[string][]keyAnswer{},
 		isServing: map[history.NodeID]bool{"east": true, "west": true, "north": true},
 	}
 	for _, op := range []history.Op{
@@ -42,6 +42,40 @@ func TestADeleteOfAnUnwrittenKeyDoesNotRuleOutTombstones(t *testing.T) {
 		d := newTrialAfterDelete(write)
 		d.add(history.Op{In: history.Input{F: history.Read, Key: "k"}, Outcome: history.OK}, nil, false)
 		require.Equal(t, hasEmptied, d.hasEmptied, write)
+	}
+}
+
+func TestAStoreThatLagsMustAlsoConfirmItsTombstones(t *testing.T) {
+	const empty, odd = history.Absent, history.Value(`"\u0000"`)
+	for name, c := range map[string]struct {
+		reads, otherReads []history.Value // of two deleted keys
+		isDoubted         bool
+	}{
+		"stale reads precede the tombstones":  {[]history.Value{empty, odd}, []history.Value{empty, odd}, false},
+		"a stale read ends with an old value": {[]history.Value{odd, odd}, []history.Value{empty, "1"}, false},
+		"it comes only once":                  {[]history.Value{odd}, []history.Value{empty, "1"}, true},
+		"another key stays empty":             {[]history.Value{odd, odd}, []history.Value{empty}, true},
+	} {
+		d := newTrialAfterDelete(history.OK)
+		d.mayLag, d.mayGoBack = true, true
+		send := func(f history.Func, key string, found history.Value) {
+			op := history.Op{Node: "east", In: history.Input{F: f, Key: key}, Out: history.Output{Value: found}, Outcome: history.OK}
+			isTombstone := d.begin(op.In) && d.isTombstone(op)
+			d.add(op, nil, isTombstone)
+			if isTombstone {
+				d.addTombstone(key, string(found))
+			}
+		}
+
+		send(history.Write, "other", empty)
+		send(history.Delete, "other", empty)
+		for _, found := range c.otherReads {
+			send(history.Read, "other", found)
+		}
+		for _, found := range c.reads {
+			send(history.Read, "k", found)
+		}
+		require.Equal(t, c.isDoubted, d.describeDoubt() != "", name)
 	}
 }
 
