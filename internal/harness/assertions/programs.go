@@ -299,9 +299,12 @@ func (r *Reporter) takeError(report stacktrace.Report) {
 		if !isHandled || isProgrammingError(report) {
 			r.countError(report)
 		}
-	case isHandled || report.Cause == stacktrace.Network:
-		r.lastError = nil
-	case report.MayBeHandled:
+	case isHandled: // it may come from an exit handler, after the fatal error
+	case report.Cause == stacktrace.Network:
+		if report.Scope == stacktrace.Process {
+			r.lastError = nil
+		}
+	case report.MayBeHandled && !isProgrammingError(report): // a library's thread may keep a dead program from exiting
 		r.lastError = &report
 	default:
 		r.countError(report)

@@ -93,6 +93,8 @@ func TestAClientProgramRaisesADoubtIfItDiesOfAnythingButANetworkError(t *testing
 		{output: corrupt, exits: true, isDoubted: true},
 		{output: "panic: runtime error: index out of range [1] with length 1\n", exits: true, isDoubted: true},
 		{output: "panic: invalid character 'x' after top-level value\n", exits: true, isDoubted: true},
+		{output: inScript + "KeyError: 'value'\n", isDoubted: true}, // a thread keeps the process alive
+		{output: corrupt + "could not close the session\n" + trace + "BrokenPipeError: [Errno 32] Broken pipe\n", exits: true, isDoubted: true},
 		{output: trace + "KeyError: 'value'\n"},
 		{output: corrupt},
 		{output: refused, exits: true},
