@@ -44,7 +44,12 @@ type nodeRequests struct {
 	failures    int // without an excuse
 	lastFailure history.Op
 
-	// Each of these followed a success of that class on its key, and no fault began or ended in between.
+	afterClass turnCounts // the requests that followed a success of their own class
+	afterAny   turnCounts // those that followed a success of either class
+}
+
+// turnCounts counts requests that followed a success on their key, while no fault began or ended in between.
+type turnCounts struct {
 	turns    int // succeeded after another node's success
 	stays    int // succeeded after the node's own
 	refusals int // did not succeed
@@ -52,7 +57,7 @@ type nodeRequests struct {
 
 // takesTurns reports whether the node served beside another. A new leader also takes over each key once, but it had refused
 // before, and it keeps the key.
-func (r nodeRequests) takesTurns() bool {
+func (r turnCounts) takesTurns() bool {
 	return r.turns >= turnsMin && r.turns > 2*r.refusals && 3*r.turns >= r.stays
 }
 
@@ -127,14 +132,18 @@ func markServed(nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []
 func (c NoIdleNode) findIdleness(
 	s *nodeService, nodes map[history.NodeID]*nodeService, unservedKey string,
 ) (idle nodeRequests, what, contrast string) {
-	var byReads, byUpdates string
+	var byReads, byUpdates, byAny string
 	for _, n := range slices.Backward(c.Nodes) {
 		sideBySide := string(n) + " and another node served the same keys side by side"
-		if nodes[n].reads.takesTurns() {
+		reads, updates := &nodes[n].reads, &nodes[n].updates
+		if reads.afterClass.takesTurns() {
 			byReads = sideBySide
 		}
-		if nodes[n].updates.takesTurns() {
+		if updates.afterClass.takesTurns() {
 			byUpdates = sideBySide
+		}
+		if reads.afterAny.takesTurns() || updates.afterAny.takesTurns() {
+			byAny = sideBySide
 		}
 	}
 
@@ -145,7 +154,7 @@ func (c NoIdleNode) findIdleness(
 
 	switch {
 	case !s.reads.hasServed && !s.updates.hasServed && all.failures >= idleRequestsMin:
-		return all, "a request", cmp.Or(byReads, byUpdates, unservedKey)
+		return all, "a request", cmp.Or(byReads, byUpdates, byAny, unservedKey)
 	case !s.reads.hasServed && s.reads.failures >= idleClassRequestsMin:
 		return s.reads, "a read", byReads
 	case !s.updates.hasServed && s.updates.failures >= idleClassRequestsMin:
@@ -189,27 +198,29 @@ func (c NoIdleNode) count(
 	nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []history.Op], faults []history.Span,
 ) (unservedKey string) {
 	for key, ops := range keys {
-		var lastRead, lastUpdate *history.Op // the latest successes on this key
+		var lastRead, lastUpdate, lastAny *history.Op // the latest successes on this key
 		failedReaders := map[history.NodeID]bool{}
 		for i := range ops {
-			op, success := &ops[i], &lastUpdate
+			op, lastOfClass := &ops[i], &lastUpdate
 			if op.In.F.Looks() {
-				success = &lastRead
+				lastOfClass = &lastRead
 			}
 
 			if s := nodes[op.Node]; s != nil && s.owesAnswer(op) {
-				s.add(op, *success, faults)
+				s.addFailure(op)
+				s.classOf(op).afterClass.add(op, *lastOfClass, faults)
+				s.classOf(op).afterAny.add(op, lastAny, faults)
 				if op.In.F == history.Read {
 					failedReaders[op.Node] = true
 				}
 			}
 			if op.Outcome == history.OK {
-				*success = op
+				*lastOfClass, lastAny = op, op
 			}
 		}
 
 		// In a sharded store, the keys of an idle node are left without service.
-		if lastRead == nil && lastUpdate == nil && len(failedReaders) == len(nodes) {
+		if lastAny == nil && len(failedReaders) == len(nodes) {
 			unservedKey = "no other node served the key " + key + " either, so that key may be its own"
 		}
 	}
@@ -223,8 +234,8 @@ func (s *nodeService) owesAnswer(op *history.Op) bool {
 	return op.In.F != history.Follow && !wasNotSent && !slices.ContainsFunc(s.faults, overlaps)
 }
 
-// add counts a request. success is the latest earlier one of its class on its key that succeeded, or nil.
-func (s *nodeService) add(op, success *history.Op, faults []history.Span) {
+// addFailure counts op if it failed without an excuse.
+func (s *nodeService) addFailure(op *history.Op) {
 	class := s.classOf(op)
 	isRejoining := s.rejoinedAt-rejoinTime <= op.Start && op.Start < s.rejoinedAt
 	if op.Outcome != history.OK && !op.EndedWith(history.NotLeader) && !isRejoining {
@@ -233,7 +244,10 @@ func (s *nodeService) add(op, success *history.Op, faults []history.Span) {
 			class.lastFailure = *op
 		}
 	}
+}
 
+// add counts op, which followed success. That may be nil.
+func (r *turnCounts) add(op, success *history.Op, faults []history.Span) {
 	// A fault that begins or ends may move the leadership.
 	isBetween := func(t time.Duration) bool { return success.Start <= t && t <= op.End }
 	if success == nil || slices.ContainsFunc(faults, func(f history.Span) bool { return isBetween(f.Start) || isBetween(f.End) }) {
@@ -242,10 +256,10 @@ func (s *nodeService) add(op, success *history.Op, faults []history.Span) {
 
 	switch {
 	case op.Outcome != history.OK:
-		class.refusals++
+		r.refusals++
 	case op.Node != success.Node:
-		class.turns++
+		r.turns++
 	default:
-		class.stays++
+		r.stays++
 	}
 }

@@ -2,6 +2,7 @@ package expect
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,14 +59,15 @@ func TestAnIdleNodeCountsOnlyBesideAServingFollower(t *testing.T) {
 func TestANodeMayLackOnlyTheRequestsThatAllFollowersRefuse(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
 	for name, c := range map[string]struct {
-		readers, writers int // the first so many nodes serve
+		readers, writers string // the nodes that serve
 		want             string
 	}{
-		"all serve":                  {3, 3, ""},
-		"only the leader updates":    {3, 1, ""},
-		"only the leader reads":      {1, 3, ""},
-		"one follower fails reads":   {2, 3, "n3 never served a read"},
-		"one follower fails updates": {3, 2, "n3 never served an update"},
+		"all serve":                  {"n1 n2 n3", "n1 n2 n3", ""},
+		"only the leader updates":    {"n1 n2 n3", "n1", ""},
+		"only the leader reads":      {"n1", "n1 n2 n3", ""},
+		"one follower fails reads":   {"n1 n2", "n1 n2 n3", "n3 never served a read"},
+		"one follower fails updates": {"n1 n2 n3", "n1 n2", "n3 never served an update"},
+		"the other follower reads":   {"n2", "n1", "n3 never served a request"},
 	} {
 		var h history.History
 		for i := range 600 {
@@ -74,7 +76,7 @@ func TestANodeMayLackOnlyTheRequestsThatAllFollowersRefuse(t *testing.T) {
 				f, servers = history.Write, c.writers
 			}
 			op := history.Op{ID: i, Invoke: 2 * i, Complete: 2*i + 1, Node: nodes[node], Outcome: history.OK, In: history.Input{F: f}}
-			if node >= servers {
+			if !strings.Contains(servers, string(op.Node)) {
 				op.Outcome = history.Failed
 			}
 			op.Start, op.End = time.Duration(i)*time.Millisecond, time.Duration(i)*time.Millisecond
