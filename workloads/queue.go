@@ -26,10 +26,13 @@ func Queue() Workload {
 
 			main := newElements(o, history.Enqueue, history.Dequeue, o.value)
 			if o.Refill {
-				newQueue, reserve := main.newGenerator, newQueueReserve(o)
+				newQueue, count := main.newGenerator, 0
 				main.newGenerator = func() keyGenerator {
-					q := &refilledQueue{queue: newQueue(), reserve: reserve}
-					reserve = queueReserve{}
+					count++
+					q := &refilledQueue{queue: newQueue(), staysShort: count == 2 && o.Reads == 0}
+					if count == 1 {
+						q.reserve = newQueueReserve(o)
+					}
 					return q
 				}
 			}
@@ -47,13 +50,19 @@ type refilledQueue struct {
 	queue   keyGenerator
 	owed    int // the dequeues with an unknown outcome that no acknowledged enqueue has made up for
 	reserve queueReserve
+	// staysShort makes the queue run empty often, which the one with the reserve never does.
+	staysShort bool
 
 	misses  int // the enqueues in a row that were not acknowledged
 	backoff int // a dequeue is sent once misses exceeds this
 }
 
-// dequeueBackoffMax bounds refilledQueue.backoff.
-const dequeueBackoffMax = 31
+const (
+	// dequeueBackoffMax bounds refilledQueue.backoff.
+	dequeueBackoffMax = 31
+	// shortQueueDequeues is the share of dequeues on a queue that stays short.
+	shortQueueDequeues readFraction = 0.6
+)
 
 func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) history.Input {
 	needsElements := q.owed > 0 || q.reserve.isShort()
@@ -62,6 +71,8 @@ func (q *refilledQueue) next(rng *rand.Rand, c Client, readShare readFraction) h
 		readShare = allReads
 	case needsElements && q.misses <= q.backoff:
 		readShare = noReads
+	case q.staysShort:
+		readShare = max(readShare, shortQueueDequeues)
 	}
 
 	in := q.queue.next(rng, c, readShare)

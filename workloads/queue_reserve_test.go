@@ -77,6 +77,14 @@ func TestOnlyTheFirstQueueKeepsAReserve(t *testing.T) {
 	require.NotZero(t, s.emptyings["k2"])
 }
 
+func TestTheSecondQueueRunsEmptyOften(t *testing.T) {
+	for seed := range uint64(20) {
+		s := boundedQueues{capacity: 1000}
+		s.serve(4, 2, 600, seed)
+		require.Greater(t, s.emptyings["k2"], 10, seed)
+	}
+}
+
 func TestASoleQueueRunsEmptyBeforeItKeepsAReserve(t *testing.T) {
 	s := boundedQueues{capacity: 1000}
 	s.serve(4, 1, 400, 1)
@@ -96,5 +104,13 @@ func TestTheReserveLeavesAClientToRelieveBlockedProducers(t *testing.T) {
 	for seed := range uint64(20) {
 		s := boundedQueues{capacity: 20}
 		require.True(t, s.serve(10, 1, 400, seed), seed)
+	}
+}
+
+func TestTwoClientsEnqueueAtOnceWhereTheQueueHasHadRoom(t *testing.T) {
+	for length, mayBlockAll := range map[int]bool{38: false, 39: true} {
+		r := queueReserve{size: firstQueueReserve, clients: 2, length: length, longest: 40}
+		r.begin(history.Input{F: history.Enqueue})
+		require.Equal(t, mayBlockAll, r.mayBlockAll(), length)
 	}
 }
