@@ -295,6 +295,16 @@ func (p *Probe) Done(op history.Op) {
 	if formOf(op.In).stores() && hadEffect(op) {
 		p.hasStored, p.updater = true, s.via
 	}
+
+	// A dequeue that makes room is no attempt at a step.
+	if s.dequeuesDue > 0 {
+		s.dequeuesDue--
+		if !hadEffect(op) {
+			s.dequeuesDue = 0
+		}
+		return
+	}
+
 	p.intermittence.add(&s.steps[s.at], op)
 
 	isFurthest := s.at == s.furthest

@@ -13,6 +13,10 @@ import (
 // request returns the request of the script's next step. It is one of the workload's that had an effect, with new
 // values. A request on a single key gets the script's key.
 func (s *script) request(b *Baseline) history.Input {
+	if s.dequeuesDue > 0 {
+		return history.Input{F: history.Dequeue, Key: s.oldKey}
+	}
+
 	current := s.steps[s.at]
 	if current.repeat != nil {
 		in := *current.repeat

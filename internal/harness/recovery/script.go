@@ -34,6 +34,9 @@ type script struct {
 	due      time.Duration
 	keyState
 
+	// dequeuesDue is the most dequeues that precede the next attempt at an enqueue. They end once the queue is empty.
+	dequeuesDue int
+
 	failures    int // since the script last came further
 	hangs       int // how many of the latest of them were timeouts, or watches that delivered nothing
 	refusals    int // of transfers, in all; each makes the script take another sample
@@ -66,6 +69,8 @@ const (
 	// A script starts over at this many failures, and whenever their number has doubled again. The time for each
 	// attempt thus grows, until it is enough for a store that lags.
 	firstRestartAt = 4
+	// dequeuesMax bounds script.dequeuesDue. One is too few, because enqueues that timed out may still wait for room.
+	dequeuesMax = 100
 )
 
 func (s *script) isDone() bool { return s.at >= len(s.steps) }
@@ -237,6 +242,11 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	isOldUpdate := current.stores() && (old != nil || current.form == wideTxn) && s.failures >= len(b.clients.Nodes)
 	if isOldUpdate && old != nil && old.earlyFailedUpdates >= FailuresMin && op.In.F != history.Acquire {
 		b.limitsKeys = true
+	}
+
+	// The workload may have left a bounded queue full, and its producers may wait for room in place of a refusal.
+	if op.In.F == history.Enqueue && old != nil && s.gap == nil && len(b.stepsOf(history.Dequeue)) > 0 {
+		s.dequeuesDue = dequeuesMax
 	}
 
 	// A lock that the script itself has acquired is no excuse, unless its holder has left after a lost answer.
