@@ -95,6 +95,7 @@ func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
 		"another store, in two polls":      {described, nil, usurpedTerm, invalid},
 		"the new term comes late":          {described, nil, "117 217 317, 117 217 317, 227 327, 227 327, 228 328", valid},
 		"its leader dies before it":        {described, nil, "117 217 317, 117 217 317, 227 327, 227 327, 328", valid},
+		"so does its successor's term":     {described, nil, "117 217 317, 117 217 317, 227 327, 227 328, 338, 338, 339", valid},
 		"it comes late to a rival":         {described, nil, usurpedTerm + ", 128 228 328", valid},
 		"it comes too late for that":       {described, nil, usurpedTerm + ", 117 227 317, 128 228 328", unknown},
 		"a disk was lost before":           {reference, at(1, nemesis.Replace{Targets: n3}), usurpedTerm, unknown},

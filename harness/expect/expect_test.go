@@ -226,19 +226,21 @@ func TestExpectationVerdicts(t *testing.T) {
 	said.Equal(t, "expectations")
 }
 
-func TestALaggingTermMissesNoExpectationOfOneLeader(t *testing.T) {
-	// n2 wins term 2 at 6 s. Until 9 s it reports term 1, and n1 has not heard of it.
-	lagging := func(n history.NodeID, at float64) cluster.Status {
-		s := growing(n, at)
-		if at >= 9 || at >= 6 && n != "n1" {
-			s.Leader, s.Leads = "n2", n == "n2"
+func TestOnlyANewLeadersTermMayLagWhereOneLeaderIsExpected(t *testing.T) {
+	for winner, want := range map[history.NodeID]checker.Status{"n2": checker.Valid, "n1": checker.Invalid} {
+		// From 4 s on, n2 also claims the term of n1. At 9 s, the winner reports term 2.
+		contested := func(n history.NodeID, at float64) cluster.Status {
+			s := growing(n, at)
+			switch {
+			case at >= 9:
+				s.Leader, s.Leads, s.Term = winner, n == winner, 2
+			case at >= 4 && n != "n1":
+				s.Leader, s.Leads = "n2", n == "n2"
+			}
+			return s
 		}
-		if at >= 9 {
-			s.Term = 2
-		}
-		return s
+		require.Equal(t, want, newScene(contested, write(1, 1.1, history.OK)).judge("leader: one").Status, winner)
 	}
-	require.Equal(t, checker.Valid, newScene(lagging, write(1, 1.1, history.OK)).judge("leader: one").Status)
 }
 
 func TestAFaultThatWasNeverInForceProvesNothing(t *testing.T) {

@@ -86,12 +86,15 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 	}
 
 	// A missed expectation is a violation in any store, so only the leaders' own answers count, and no term that may lag.
+	// Only the answers before the window may show which of two leaders is the new one.
 	var polls []election.Poll
-	for _, o := range answers {
+	for _, o := range seen.answersBetween(0, window.End) {
 		polls = append(polls, election.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.Term})
 	}
-	if shared, found := election.FindSharedTerm(election.WithoutStaleTerms(polls), 1); found {
-		second := answers[slices.Index(polls, shared.Second)]
+	polls = slices.DeleteFunc(election.WithoutLaggingTerms(polls), func(o election.Poll) bool { return o.Asked < from })
+	if shared, found := election.FindSharedTerm(polls, 1); found {
+		isSecond := func(o Observation) bool { return o.Node == shared.Second.Node && o.Asked == shared.Second.Asked }
+		second := answers[slices.IndexFunc(answers, isSecond)]
 		return violated("one leader was expected; %s and %s both led%s, at %s",
 			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))
 	}

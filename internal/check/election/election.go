@@ -85,14 +85,25 @@ func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 	return SharedTerm{}, false
 }
 
-// WithoutStaleTerms returns the answers whose term their node did not correct afterwards, however late.
-func WithoutStaleTerms(answers []Poll) (current []Poll) {
-	for i, isStale := range staleTerms(answers) {
-		if !isStale {
-			current = append(current, answers[i])
+// WithoutLaggingTerms returns the answers apart from those in which a new leader was named in its predecessor's term, by a node
+// that corrected the term afterwards, however late.
+func WithoutLaggingTerms(answers []Poll) (current []Poll) {
+	isStale, firstLeader := staleTerms(answers), firstLeaders(answers)
+	for i, o := range answers {
+		if !isStale[i] || o.leader() == firstLeader[o.Term] {
+			current = append(current, o)
 		}
 	}
 	return current
+}
+
+// firstLeaders returns the first node that the answers name as the leader of each term.
+func firstLeaders(answers []Poll) map[uint64]history.NodeID {
+	first := map[uint64]history.NodeID{}
+	for _, o := range answers {
+		first[o.Term] = cmp.Or(first[o.Term], o.leader())
+	}
+	return first
 }
 
 // staleTerms marks the answers after which their node went on to name the same leader in a higher term. Some stores, such as
@@ -166,10 +177,8 @@ const termLagMax = time.Second
 func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 	const lagMax = 2 * termLagMax // a poll may be late
 
-	firstLeaders := map[uint64]history.NodeID{}
 	claims := map[nodeTerm]history.Period{} // from the node's first claim of the term to its last
 	for _, o := range answers {
-		firstLeaders[o.Term] = cmp.Or(firstLeaders[o.Term], o.leader())
 		if !o.Leads {
 			continue
 		}
@@ -181,6 +190,7 @@ func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 		claims[nodeTerm{o.Node, o.Term}] = history.Period{From: claim.From, To: o.Asked}
 	}
 
+	firstLeader, current := firstLeaders(answers), WithoutLaggingTerms(answers)
 	isLagging := map[nodeTerm]bool{}
 	first := map[history.NodeID]Poll{} // by node: the first of its successive answers with the same leader
 	for _, o := range answers {
@@ -195,10 +205,10 @@ func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 
 		// A candidate that still names its old leader answers in the same way. Only the leader's record tells them apart.
 		key := nodeTerm{o.leader(), since.Term}
-		isSuccessor := firstLeaders[since.Term] != o.leader()
+		isSuccessor := firstLeader[since.Term] != o.leader()
 		isBrief := claims[key].To-claims[key].From <= lagMax
 		isRival := func(other Poll) bool { return other.Leads && other.Term == o.Term && other.Node != o.leader() }
-		if isSuccessor && isBrief && !slices.ContainsFunc(answers, isRival) {
+		if isSuccessor && isBrief && !slices.ContainsFunc(current, isRival) {
 			isLagging[key] = true
 		}
 	}
