@@ -48,7 +48,7 @@ type deleteTrial struct {
 	hasAcknowledged bool // a delete has succeeded
 	hasEmptied      bool // a key that was written and deleted has read as empty, without a tombstone before
 	tombstones      int
-	sightings       map[string][]keyAnswer // by text, the tombstones that could also be corrupt values
+	sightings       map[string][]keyAnswer // by masked text, the tombstones that could also be corrupt values
 	unclearDeletes  int
 	obstacle        string // quotes the first answer that kept a delete from being tested
 }
@@ -181,7 +181,8 @@ func (d *deleteTrial) add(op history.Op, err error, isTombstone bool) {
 
 	answer := newKeyAnswer(op, err)
 	if isTombstone && (op.Outcome == history.OK || op.ErrKind == history.ValueUnreadable) {
-		d.sightings[answer.describe()] = append(d.sightings[answer.describe()], answer)
+		text := maskDetails(answer.describe(), nil)
+		d.sightings[text] = append(d.sightings[text], answer)
 	}
 
 	switch {

@@ -108,7 +108,7 @@ func (d *deleteTrial) describeDoubt() string {
 			continue
 		}
 		return fmt.Sprintf("an answer for a deleted key may be corrupt, as %s. %s. The store returned %s",
-			doubt, d.adviseOn(answers[0]), text)
+			doubt, d.adviseOn(answers[0]), answers[0].describe())
 	}
 	return ""
 }

@@ -53,6 +53,7 @@ func TestAStoreThatLagsMustAlsoConfirmItsTombstones(t *testing.T) {
 	}{
 		"stale reads precede the tombstones":  {[]history.Value{empty, odd}, []history.Value{empty, odd}, false},
 		"a stale read ends with an old value": {[]history.Value{odd, odd}, []history.Value{empty, "1"}, false},
+		"each tombstone has its own number":   {[]history.Value{`"gone at 1"`, `"gone at 2"`}, []history.Value{empty, "1"}, false},
 		"it comes only once":                  {[]history.Value{odd}, []history.Value{empty, "1"}, true},
 		"another key stays empty":             {[]history.Value{odd, odd}, []history.Value{empty}, true},
 	} {
