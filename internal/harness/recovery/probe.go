@@ -298,10 +298,7 @@ func (p *Probe) Done(op history.Op) {
 
 	// A dequeue that makes room is no attempt at a step.
 	if s.dequeuesDue > 0 {
-		s.dequeuesDue--
-		if !hadEffect(op) {
-			s.dequeuesDue = 0
-		}
+		s.completeDequeue(op)
 		return
 	}
 

@@ -36,6 +36,8 @@ type script struct {
 
 	// dequeuesDue is the most dequeues that precede the next attempt at an enqueue. They end once the queue is empty.
 	dequeuesDue int
+	// hasRoom is set if the first of them found nothing, so that the queue was not full.
+	hasRoom bool
 
 	failures    int // since the script last came further
 	hangs       int // how many of the latest of them were timeouts, or watches that delivered nothing
@@ -173,6 +175,17 @@ func (s *script) learn(op history.Op) {
 	}
 }
 
+// completeDequeue takes in a dequeue that was to make room for an enqueue.
+func (s *script) completeDequeue(op history.Op) {
+	if hadEffect(op) {
+		s.dequeuesDue--
+		return
+	}
+
+	s.hasRoom = s.dequeuesDue == dequeuesMax && op.Outcome == history.OK
+	s.dequeuesDue = 0
+}
+
 // completeTurn takes in an operation of a survey. A node that fails drops out, and the others start over.
 func (s *script) completeTurn(b *Baseline, op history.Op) (progressed bool) {
 	s.survey.add(op)
@@ -245,7 +258,7 @@ func (s *script) fail(b *Baseline, op history.Op) {
 	}
 
 	// The workload may have left a bounded queue full, and its producers may wait for room in place of a refusal.
-	if op.In.F == history.Enqueue && old != nil && s.gap == nil && len(b.stepsOf(history.Dequeue)) > 0 {
+	if op.In.F == history.Enqueue && old != nil && s.gap == nil && !s.hasRoom && len(b.stepsOf(history.Dequeue)) > 0 {
 		s.dequeuesDue = dequeuesMax
 	}
 
