@@ -318,6 +318,7 @@ func (r *Reporter) NoteExit() {
 	defer r.tally.mu.Unlock()
 
 	if r.lastError != nil {
+		r.lastError.MayBeHandled = false
 		r.countError(*r.lastError)
 		r.lastError = nil
 	}
@@ -342,6 +343,8 @@ func (r *Reporter) countError(report stacktrace.Report) {
 	line := textfmt.Quote(textfmt.Truncate(t.Mask(strings.TrimSpace(report.Line)), messageRunes))
 	const consequence = " (see workload.log), so some of its checks may have failed or not run"
 	switch {
+	case r.isClient && !report.Died():
+		t.firstError = "a client program printed " + line + " as it would if it died (see clients.log), perhaps at a corrupt answer"
 	case r.isClient:
 		t.firstError = "a client program crashed with " + line + " (see clients.log), perhaps at a corrupt answer"
 	case report.Died():
