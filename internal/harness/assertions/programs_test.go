@@ -110,7 +110,7 @@ func TestAClientProgramRaisesADoubtIfItDiesOfAnythingButANetworkError(t *testing
 			reporter.NoteExit()
 		}
 
-		require.Equal(t, c.isDoubted, strings.HasPrefix(tally.Checks().Doubt, "a client program "), c.output)
+		require.Equal(t, c.isDoubted, strings.Contains(tally.Checks().Doubt, "perhaps at a corrupt answer"), c.output)
 	}
 }
 
