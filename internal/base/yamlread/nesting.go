@@ -83,6 +83,10 @@ func isPlain(t *token.Token) bool {
 
 // advance moves past the token t.
 func (n *nesting) advance(t *token.Token) error {
+	if n.beginsFieldInBraces(t) {
+		n.open[len(n.open)-1].fields++
+	}
+
 	switch t.Type {
 	case token.SequenceStartType, token.MappingStartType:
 		n.open = append(n.open, collection{isBraces: t.Type == token.MappingStartType})
@@ -106,11 +110,14 @@ func (n *nesting) advance(t *token.Token) error {
 		key := keyBefore(t)
 		c := n.beginEntry(key.Position.Column)
 		c.keyBytes = len(key.Value)
-		c.fields++
 		n.hasColon = true
-		if n.brackets == 0 && c.fields > n.limits.Fields {
-			return exceeds(TooManyFields, t, "a mapping has more than %d fields: remove some", n.limits.Fields)
+		if n.brackets == 0 {
+			c.fields++
 		}
+	}
+
+	if len(n.open) > 0 && n.open[len(n.open)-1].fields > n.limits.Fields {
+		return exceeds(TooManyFields, t, "a mapping has more than %d fields: remove some", n.limits.Fields)
 	}
 
 	indentation := len(n.open) - n.brackets
@@ -118,6 +125,21 @@ func (n *nesting) advance(t *token.Token) error {
 		return exceeds(TooDeep, t, "it is nested too deeply: flatten it")
 	}
 	return nil
+}
+
+// beginsFieldInBraces reports whether the next token t is the first of a field in braces. Such a field need not have a
+// colon, as in {a, b}.
+func (n *nesting) beginsFieldInBraces(t *token.Token) bool {
+	isInBraces := n.brackets > 0 && n.open[len(n.open)-1].isBraces
+	if !isInBraces || t.Type == token.MappingEndType || t.Type == token.CommentType {
+		return false
+	}
+
+	previous := t.Prev
+	for previous.Type == token.CommentType {
+		previous = previous.Prev
+	}
+	return previous.Type == token.MappingStartType || previous.Type == token.CollectEntryType
 }
 
 // beginEntry returns the collection to which an entry belongs whose dash or key is in the given column. Outside brackets,

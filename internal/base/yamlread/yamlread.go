@@ -17,7 +17,7 @@ import (
 type Limits struct {
 	Bytes    int  // the length of the text
 	Brackets int  // the depth of nested brackets and braces
-	Fields   int  // the entries of one mapping outside braces
+	Fields   int  // the entries of one mapping
 	Plain    bool // refuses anchors, aliases, merge keys, explicit keys and tags
 }
 

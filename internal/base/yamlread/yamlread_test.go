@@ -35,6 +35,8 @@ func TestACostlyTextIsRefused(t *testing.T) {
 		"tags":                  {strings.Repeat("!a\n", 1000), Limits{}, TooDeep},
 		"fields":                {lines(3000, "a%[1]d: 1"), Limits{}, TooManyFields},
 		"fields with lists":     {lines(3000, "a%[1]d:\n- 1"), Limits{}, TooManyFields},
+		"fields in braces":      {"{" + lines(2001, "a%[1]d: [1],") + "}", Limits{}, TooManyFields},
+		"keys in braces":        {"{a, b, # c\n d}", Limits{Fields: 2}, TooManyFields},
 		"an anchor":             {"a: &b 1", Limits{Plain: true}, NotPlain},
 		"aliases of aliases":    {"a-1: &a-1 x\n" + lines(30, "a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d]"), Limits{}, TooComplex},
 		"one anchor many times": {"- &a x\n" + lines(30, "- &b [*a, *a]\n- &a [*b, *b]"), Limits{}, TooComplex},
@@ -42,7 +44,7 @@ func TestACostlyTextIsRefused(t *testing.T) {
 		"aliases of long text":  {"- &a " + strings.Repeat("x", 10_000) + "\n" + lines(1000, "- *a"), Limits{}, TooComplex},
 		"a long key":            {strings.Repeat("k", 50_000) + ": [" + strings.Repeat("1,", 5000) + "]", Limits{}, TooComplex},
 		"documents":             {lines(2000, "---\na"), Limits{}, TooComplex},
-		"keys without colons":   {"{" + strings.Repeat("a,", 40_000) + "}", Limits{}, TooComplex},
+		"keys without colons":   {lines(40, "- {"+strings.Repeat("a,", 1000)+"}"), Limits{}, TooComplex},
 		"omitted values":        {lines(40_000, "-"), Limits{}, TooComplex},
 	} {
 		exceeded, ok := errors.AsType[*LimitError](Check(c.text, c.limits))
@@ -76,6 +78,8 @@ func TestAnOrdinaryTextIsRead(t *testing.T) {
 		"base: &base {a: 1}\nmore:\n  <<: *base\n  b: !!str 2\n",
 		strings.Repeat("k", 500) + ": 1",
 		lines(10_000, "- a: 1\n  b:\n  - {c: [1, 2]}"),
+		"{" + lines(2000, "a%[1]d: {b: 1, c: 2}, # d") + "}",
+		"[" + lines(5000, "{a: 1, b: 2}, c: 3,") + "]",
 		"a: |\n" + lines(1000, "  - - [[[ *a"),
 	} {
 		var value any
