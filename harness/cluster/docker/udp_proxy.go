@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"senkei/internal/harness/duplex"
 	"senkei/internal/harness/loopback"
 	"senkei/internal/harness/openfiles"
 )
@@ -47,7 +48,8 @@ func (p udpPort) target() netip.AddrPort {
 // udpSession is the socket on the bridge that stands for one socket of a client.
 type udpSession struct {
 	conn        *net.UDPConn
-	neededUntil time.Time // an estimate, which only decides the order of eviction; guarded by udpProxy.mu
+	answers     duplex.Flow // since the latest request
+	neededUntil time.Time   // an estimate, which only decides the order of eviction; guarded by udpProxy.mu
 }
 
 const (
@@ -133,26 +135,45 @@ func (u *udpProxy) sessionOf(client netip.AddrPort) (*net.UDPConn, error) {
 		u.receive(conn, func(from netip.AddrPort, data []byte) { u.forwardAnswer(session, from, client, data) })
 	}
 
+	session.answers.Reset()
 	session.neededUntil = time.Now().Add(udpAnswerTime)
 	return session.conn, nil
 }
 
 // evictIfFull makes room for one more session. A client may open a socket for each request, and nothing shows its
-// closing. u.mu must be held.
+// closing. A session that receives a stream is in use, so it is neither counted nor evicted. u.mu must be held.
 func (u *udpProxy) evictIfFull() {
-	if len(u.sessions) < openfiles.UDPSessionsMax() {
-		return
-	}
+	now := time.Now()
+	for len(u.sessions) >= openfiles.UDPSessionsMax() {
+		client, count := u.findIdlest(now)
+		if count < openfiles.UDPSessionsMax() {
+			return
+		}
 
-	var oldest *udpSession
-	var owner netip.AddrPort
+		session := u.sessions[client]
+		if awaitsAnswer := session.neededUntil.After(now); awaitsAnswer {
+			openfiles.NoteDropped()
+		}
+		_ = session.conn.Close()
+		delete(u.sessions, client)
+	}
+}
+
+// findIdlest counts the sessions that are not busy, and returns the client of the one that is least needed. u.mu must be
+// held.
+func (u *udpProxy) findIdlest(now time.Time) (owner netip.AddrPort, count int) {
+	var idlest *udpSession
 	for client, session := range u.sessions {
-		if oldest == nil || session.neededUntil.Before(oldest.neededUntil) {
-			oldest, owner = session, client
+		if session.answers.IsBusy(now) {
+			continue
+		}
+
+		count++
+		if idlest == nil || session.neededUntil.Before(idlest.neededUntil) {
+			idlest, owner = session, client
 		}
 	}
-	_ = oldest.conn.Close()
-	delete(u.sessions, owner)
+	return owner, count
 }
 
 // forwardAnswer passes a datagram on to the session's client, if it comes from a node whose answers are not cut.
@@ -162,8 +183,10 @@ func (u *udpProxy) forwardAnswer(session *udpSession, from, client netip.AddrPor
 		return
 	}
 
+	now := time.Now()
+	session.answers.Note(now)
 	u.mu.Lock()
-	session.neededUntil = time.Now()
+	session.neededUntil = now
 	u.mu.Unlock()
 
 	// The client must see the address by which it knows the sender. If the node has answered from a port without a

@@ -125,6 +125,34 @@ func TestAUDPSessionThatAwaitsAnAnswerIsEvictedLast(t *testing.T) {
 	waiting.expect("at last")
 }
 
+func TestAUDPSessionThatReceivesAStreamIsNotEvicted(t *testing.T) {
+	u := &udpProxy{bridge: udpTestHost}
+	server, front := startUDPProxy(t, u)
+	subscriber := newUDPSocket(t)
+	subscriber.send("watch", front)
+	session := server.expect("watch")
+	for range 2 {
+		time.Sleep(100 * time.Millisecond)
+		server.send("event", session)
+		subscriber.expect("event")
+	}
+
+	waiting := &udpSession{conn: newUDPSocket(t).conn, neededUntil: time.Now().Add(time.Hour)}
+	u.mu.Lock()
+	for port := range uint16(openfiles.UDPSessionsMax()) {
+		u.sessions[netip.AddrPortFrom(udpTestHost, port)] = waiting
+	}
+	u.mu.Unlock()
+
+	countDropped := openfiles.WatchDropped()
+	_, err := u.sessionOf(newUDPSocket(t).address())
+	require.NoError(t, err)
+	require.Positive(t, countDropped())
+
+	server.send("more", session)
+	subscriber.expect("more")
+}
+
 func TestUDPWithoutTheBridgeIsARuntimeFailure(t *testing.T) {
 	failures := make(chan error, 1)
 	_, front := startUDPProxy(t, &udpProxy{fail: func(err error) { failures <- err }})

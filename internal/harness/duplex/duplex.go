@@ -10,7 +10,7 @@ import (
 	"senkei/internal/harness/openfiles"
 )
 
-// Dial calls dial on behalf of a proxy's client. It gives up if that is the oldest of too many stalls; see [MayStall].
+// Dial calls dial on behalf of a proxy's client. It gives up if that is the idlest of too many stalls; see [MayStall].
 func Dial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -18,7 +18,7 @@ func Dial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (ne
 	return openfiles.Admit(dial(ctx))
 }
 
-// Join copies bytes both ways between a and b, until both directions have ended, ctx ends, or theirs is the oldest of too
+// Join copies bytes both ways between a and b, until both directions have ended, ctx ends, or theirs is the idlest of too
 // many stalls (see [MayStall]). It then closes both connections.
 //
 // Each direction ends on its own, so a client that has closed its half of a connection still gets its answer. A
@@ -36,12 +36,14 @@ func Join(ctx context.Context, a, b net.Conn) {
 	})
 	defer stop()
 
-	Both(func() { forward(ctx, a, b, drop) }, func() { forward(ctx, b, a, drop) }, drop)
+	var flow Flow
+	flow.Both(func() { flow.forward(ctx, a, b, drop) }, func() { flow.forward(ctx, b, a, drop) }, drop)
 }
 
 // Both runs the two directions of a connection, and waits for them. From the end of one, the other counts as a stall.
-// If that becomes the oldest of too many, drop is called, which must end it.
-func Both(there, back, drop func()) {
+// If that becomes the idlest of too many, drop is called, which must end it. The directions must report their data to
+// [Flow.Note].
+func (f *Flow) Both(there, back, drop func()) {
 	ended := make(chan struct{})
 	for _, direction := range []func(){there, back} {
 		go func() {
@@ -51,14 +53,15 @@ func Both(there, back, drop func()) {
 	}
 
 	<-ended
-	defer addStall(drop)()
+	f.Reset()
+	defer f.addStall(drop)()
 	<-ended
 }
 
 // forward copies one direction, and passes its end on. An error ends the direction like an end of file.
-func forward(ctx context.Context, to, from net.Conn, drop func()) {
+func (f *Flow) forward(ctx context.Context, to, from net.Conn, drop func()) {
 	// The wrappers keep io.Copy from using splice(2), which holds a pipe open for each idle direction.
-	_, err := io.Copy(stallingWriter{to, drop}, struct{ io.Reader }{from})
+	_, err := io.Copy(stallingWriter{to, f, drop}, struct{ io.Reader }{from})
 
 	socket, isTCP := to.(*net.TCPConn)
 	switch {
@@ -75,10 +78,12 @@ func forward(ctx context.Context, to, from net.Conn, drop func()) {
 // stallingWriter is a writer whose receiver may never read.
 type stallingWriter struct {
 	to   io.Writer
+	flow *Flow
 	drop func()
 }
 
 func (w stallingWriter) Write(p []byte) (int, error) {
-	defer MayStall(w.drop)()
+	w.flow.Note(time.Now())
+	defer w.flow.MayStall(w.drop)()
 	return w.to.Write(p)
 }

@@ -42,7 +42,7 @@ func joinedPair(t *testing.T) (client, server *net.TCPConn, ended chan struct{})
 // addStalls adds stalls that last until the test ends.
 func addStalls(t *testing.T, count int) {
 	for range count {
-		t.Cleanup(addStall(func() {}))
+		t.Cleanup(new(Flow).addStall(func() {}))
 	}
 }
 
@@ -134,4 +134,68 @@ func TestAnUnansweredDialIsDropped(t *testing.T) {
 	awaitStall(t)
 	addStalls(t, openfiles.StalledMax())
 	require.ErrorIs(t, <-failure, context.Canceled)
+}
+
+// flowAt returns a flow whose data has passed so long ago, earliest first.
+func flowAt(ago ...time.Duration) *Flow {
+	var f Flow
+	now := time.Now()
+	for _, d := range ago {
+		f.Note(now.Add(-d))
+	}
+	return &f
+}
+
+func TestOnlyDataThatKeepsComingIsAStream(t *testing.T) {
+	for name, c := range map[string]struct {
+		ago    []time.Duration
+		isBusy bool
+	}{
+		"no data":                {nil, false},
+		"an answer in two parts": {[]time.Duration{time.Millisecond, 0}, false},
+		"heartbeats":             {[]time.Duration{8 * time.Second, 4 * time.Second}, true},
+		"a stream that ended":    {[]time.Duration{20 * time.Second, 15 * time.Second}, false},
+		"an answer after that":   {[]time.Duration{20 * time.Second, 15 * time.Second, 0}, false},
+	} {
+		f := flowAt(c.ago...)
+		require.Equal(t, c.isBusy, f.IsBusy(time.Now()), name)
+	}
+}
+
+func TestTheIdlestStallIsDroppedAndNeverAStream(t *testing.T) {
+	countDropped := openfiles.WatchDropped()
+	var dropped []string
+	add := func(name string, f *Flow) { t.Cleanup(f.addStall(func() { dropped = append(dropped, name) })) }
+
+	// The data of the streams lies in the future, so that a slow test cannot make them idle.
+	for range openfiles.StalledMax() + 1 {
+		add("stream", flowAt(-time.Hour, -time.Hour-time.Second))
+	}
+	answered := new(Flow)
+	add("answered", answered)
+	add("silent", new(Flow))
+	answered.Note(time.Now().Add(time.Hour))
+
+	addStalls(t, openfiles.StalledMax()-2)
+	require.Empty(t, dropped)
+	addStalls(t, 1)
+	require.Equal(t, []string{"silent"}, dropped)
+	require.Equal(t, 1, countDropped())
+}
+
+func TestAHalfClosedStreamOutlastsIdleConnections(t *testing.T) {
+	client, server, _ := joinedPair(t)
+	sendAll(t, client, "watch")
+	awaitStall(t)
+	for range 2 {
+		time.Sleep(streamTime)
+		_, err := io.WriteString(server, "x")
+		require.NoError(t, err)
+		_, err = io.ReadFull(client, make([]byte, 1))
+		require.NoError(t, err)
+	}
+
+	addStalls(t, 2*openfiles.StalledMax())
+	sendAll(t, server, "more")
+	requireStream(t, client, "more")
 }

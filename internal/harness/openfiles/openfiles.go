@@ -64,3 +64,16 @@ func Watch() (check func() error) {
 		return fmt.Errorf("it needed more than %d open files; raise `ulimit -n`, or use fewer clients or nodes", limit())
 	}
 }
+
+// dropped counts the calls of [NoteDropped].
+var dropped atomic.Int64
+
+// NoteDropped records that a proxy has closed an idle connection, to stay within its share of the files.
+func NoteDropped() { dropped.Add(1) }
+
+// WatchDropped returns a function that counts the connections that proxies have dropped since the call of WatchDropped.
+// As with [Watch], it covers all runs of the process.
+func WatchDropped() (count func() int) {
+	before := dropped.Load()
+	return func() int { return int(dropped.Load() - before) }
+}
