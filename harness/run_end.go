@@ -65,6 +65,7 @@ func (r *run) finish(p Parts) {
 	if versioned, err := cluster.SystemAs[traits.VersionWarner](sys); err == nil {
 		r.note(warningNote, versioned.VersionWarnings()...)
 	}
+	r.noteInterventions()
 
 	if invariants, err := cluster.As[cluster.InvariantReporter](c); err == nil {
 		if broken := invariants.BrokenInvariant(); broken != nil {

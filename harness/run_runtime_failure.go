@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/openfiles"
 	"senkei/internal/harness/traits"
 )
@@ -16,13 +17,14 @@ var ErrRuntimeFailed = errors.New("a part of Senkei failed, which says nothing a
 
 // runtimeWatcher is a loop.Task that ends the run when its runtime fails, or Senkei runs out of files.
 type runtimeWatcher struct {
-	runtime    traits.FailureReporter // nil if it has no parts that can fail
-	checkFiles func() error
+	runtime      traits.FailureReporter // nil if it has no parts that can fail
+	checkFiles   func() error
+	countDropped func() int // see openfiles.WatchDropped
 }
 
 func newRuntimeWatcher(c cluster.Cluster) runtimeWatcher {
 	runtime, _ := cluster.As[traits.FailureReporter](c)
-	return runtimeWatcher{runtime, openfiles.Watch()}
+	return runtimeWatcher{runtime, openfiles.Watch(), openfiles.WatchDropped()}
 }
 
 // failure returns the cause of such a failure, or nil. A lack of files comes first, because it breaks other parts.
@@ -38,6 +40,17 @@ func (w runtimeWatcher) Due(now time.Duration) (time.Duration, error) {
 		return 0, ErrRuntimeFailed
 	}
 	return now + inspectInterval, nil
+}
+
+// noteInterventions tells the user what Senkei did to the store apart from the faults.
+func (r *run) noteInterventions() {
+	if copier, err := cluster.As[traits.FolderCopier](r.cluster); err == nil {
+		r.note(warningNote, copier.CopiedFolders()...)
+	}
+	if count := r.runtime.countDropped(); count > 0 {
+		r.notef(warningNote, "To save open files, Senkei closed %s that the store had left half-closed, unread or "+
+			"unanswered.", textfmt.Count(count, "idle connection"))
+	}
 }
 
 // recordRuntimeFailure sets Test.RuntimeFailure after the cluster's release. It takes the error with which the phases

@@ -38,7 +38,7 @@ type Cluster struct {
 	http    *http.Client // for requests to the agents
 	sys     cluster.System
 	secrets *redact.Redactor // of sys
-	scratch *scratchGuess
+	scratch scratchLog
 	// object is the kind of object that clients operate on.
 	object    history.Object
 	run       string

@@ -98,27 +98,11 @@ func (r *Runtime) Start(
 		return nil, err
 	}
 
-	// Only the nodes can tell whether a temporary folder holds their settings, or data that they must not find.
-	var scratch scratchGuess
-	c, err := r.start(ctx, sys, object, nodes, &scratch)
-	if err != nil && scratch.wasMade.Load() && ctx.Err() == nil {
-		if c, retryErr := r.start(ctx, sys, object, nodes, &scratchGuess{isReversed: true}); retryErr == nil {
-			return c, nil
-		}
-	}
-	return c, err
-}
-
-// start makes one attempt at [Runtime.Start].
-func (r *Runtime) start(
-	ctx context.Context, sys cluster.System, object history.Object, nodes []history.NodeID, scratch *scratchGuess,
-) (cluster.Cluster, error) {
 	cli, err := dockerapi.Connect()
 	if err != nil {
 		return nil, err
 	}
 	c := newCluster(cli, sys, object, r.opts, nodes)
-	c.scratch = scratch
 	c.dir, err = owner.TempDir(r.opts.Run)
 	if err != nil {
 		return nil, errors.Join(err, cli.Close())
@@ -129,7 +113,7 @@ func (r *Runtime) start(
 		return nil, errors.Join(err, c.dir.Remove(), cli.Close())
 	}
 	if err := c.start(ctx, r.opts); err != nil {
-		return nil, fmt.Errorf("start %s in Docker: %w", sys.Name(), c.cleanUpFailedStart(err))
+		return nil, fmt.Errorf("start %s in Docker: %w", sys.Name(), c.cleanUpFailedStart(c.scratch.explain(err)))
 	}
 	return c.Equip(c.disks.Equip(c, c)), nil
 }

@@ -10,40 +10,78 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 
 	"senkei/harness/cluster"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/base/textfmt"
+	"senkei/internal/harness/traits"
 )
 
-// This file copies the folders in /tmp and /var/tmp that a binary's arguments and variables name. Such a folder may hold
-// the node's settings. But a local run may also have left it behind, and then the node expects to write there. A copy in
-// the node's own temporary volume serves both, and neither changes this machine's files nor outlasts the run.
+// This file copies the folders in /tmp and /var/tmp that a binary's arguments and variables name. The node finds there what
+// it would find as a local process, but its changes neither reach this machine nor outlast the run.
+//
+// Such a folder may hold the node's settings, or the data of an earlier start. Only the user can tell which, so every
+// folder is copied, and the run names it.
 
-// runKey matches the prefix of the keys that a run on local processes has stored.
-var runKey = regexp.MustCompile(`senkei_[0-9a-f]{12}_`)
-
-// scratchGuess decides which temporary folders the nodes get. If they do not start, Senkei tries the reverse.
-type scratchGuess struct {
-	isReversed bool
-	wasMade    atomic.Bool // for some folder with files in it
+// scratchLog records the temporary folders that the nodes name. It is safe for concurrent use.
+type scratchLog struct {
+	mu      sync.Mutex
+	copied  []string // only those that are not empty
+	skipped []string // those that exist, but could not be copied
 }
 
-// wantsCopy reports whether each of so many nodes should get a copy of a folder with these entries.
-func (g *scratchGuess) wantsCopy(entries []scratchEntry, nodes int) bool {
-	if len(entries) <= 1 { // the folder is missing or empty
-		return len(entries) == 1
+// add records a folder, of which a node gets the given entries.
+func (l *scratchLog) add(folder string, entries []scratchEntry) {
+	info, err := os.Stat(folder)
+	if err != nil || !info.IsDir() {
+		return
 	}
-	g.wasMade.Store(true)
 
-	// A node's data from an earlier run lists its peers under addresses that they no longer have.
-	hasOldPeers := nodes > 1 && slices.ContainsFunc(entries, scratchEntry.holdsRunKeys)
-	return hasOldPeers == g.isReversed
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case len(entries) == 0:
+		l.skipped = append(l.skipped, folder)
+	case len(entries) > 1: // the first is the folder itself
+		l.copied = append(l.copied, folder)
+	}
 }
+
+// sentences describes the recorded folders for the user.
+func (l *scratchLog) sentences() (all []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	list := func(folders []string) string {
+		return textfmt.Enumerate(slices.Compact(slices.Sorted(slices.Values(folders))))
+	}
+
+	if len(l.copied) > 0 {
+		all = append(all, fmt.Sprintf("Senkei copied %s from this machine into the containers. Remove any data of an "+
+			"earlier start from there, or give the nodes {{.Data}} instead.", list(l.copied)))
+	}
+	if len(l.skipped) > 0 {
+		all = append(all, fmt.Sprintf("Senkei did not copy %s into the containers: it copies no temporary folder that is "+
+			"private or has more than %d MiB.", list(l.skipped), maxFolderCopy>>20))
+	}
+	return all
+}
+
+// explain adds the sentences to the error of a start.
+func (l *scratchLog) explain(err error) error {
+	for _, sentence := range l.sentences() {
+		err = fmt.Errorf("%w\n%s", err, sentence)
+	}
+	return err
+}
+
+var _ traits.FolderCopier = (*Cluster)(nil)
+
+// CopiedFolders implements [traits.FolderCopier].
+func (c *Cluster) CopiedFolders() []string { return c.scratch.sentences() }
 
 // isScratchFolder reports whether path is a temporary folder, such as /tmp/store-n1, which is copied and not mounted. But a
 // whole project may lie in /tmp, around the description's folder.
@@ -65,12 +103,13 @@ func (c *Cluster) copyScratchFolders(ctx context.Context, p cluster.Process, con
 
 	for _, folder := range namedPaths(p) {
 		folder = filepath.Clean(folder)
-		if !isScratchFolder(folder, p.Folder) {
+		if !isScratchFolder(folder, p.Folder) || checkout.IsWithin(folder, c.sandbox.shownPaths()...) {
 			continue
 		}
 
 		entries := c.sandbox.scratchEntries(folder)
-		if !c.scratch.wantsCopy(entries, len(c.order)) {
+		c.scratch.add(folder, entries)
+		if len(entries) == 0 {
 			continue
 		}
 
@@ -94,12 +133,13 @@ type scratchEntry struct {
 	info   fs.FileInfo
 }
 
-func (e scratchEntry) holdsRunKeys() bool {
-	var content []byte
-	if e.info.Mode().IsRegular() {
-		content, _ = os.ReadFile(e.source) // the node gets no copy of a file that cannot be read
+// shownPaths returns the paths that the containers get by a mount or a link, and so need no copy of.
+func (s *sandbox) shownPaths() []string {
+	shown := slices.Collect(maps.Keys(s.links))
+	for _, m := range s.mounts {
+		shown = append(shown, m.Target)
 	}
-	return runKey.MatchString(e.target) || runKey.Match(content)
+	return shown
 }
 
 // scratchEntries lists a folder and its contents, as far as the nodes' user may read them and no mount shows them. The list
@@ -110,11 +150,7 @@ func (s *sandbox) scratchEntries(folder string) (entries []scratchEntry) {
 		return nil
 	}
 
-	shown := slices.Collect(maps.Keys(s.links))
-	for _, m := range s.mounts {
-		shown = append(shown, m.Target)
-	}
-
+	shown := s.shownPaths()
 	_ = filepath.Walk(root, func(source string, info fs.FileInfo, err error) error {
 		if err != nil { // it has just been removed, or is closed to Senkei too
 			return nil

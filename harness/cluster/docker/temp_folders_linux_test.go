@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
+	"senkei/history"
 )
 
 // makeScratch creates a folder in temp with the given files, which all users may read.
@@ -66,6 +67,7 @@ func TestANodeReadsAndWritesItsCopyOfATemporaryFolder(t *testing.T) {
 		return nil
 	})
 	require.Equal(t, "done", log)
+	require.Contains(t, c.CopiedFolders()[0], leftover+" and "+settings)
 
 	text, err := os.ReadFile(leftover + "/wal/log")
 	require.NoError(t, err)
@@ -90,15 +92,21 @@ func TestACopyOfATemporaryFolderOpensNoPrivateFile(t *testing.T) {
 	require.Empty(t, s.scratchEntries(folder), "it contains a home folder")
 }
 
-func TestAClusterGetsNoCopyOfAnEarlierRunsData(t *testing.T) {
-	folder := makeScratch(t, "/tmp", map[string]string{"wal": "put senkei_0123456789ab_k1 7"})
-	entries := (&sandbox{view: newHostView(nobody, nil)}).scratchEntries(folder)
+func TestTheRunNamesTheTemporaryFoldersThatMatter(t *testing.T) {
+	settings, empty := makeScratch(t, "/tmp", map[string]string{"mode": "fast"}), makeScratch(t, "/tmp", nil)
+	private := makeScratch(t, "/tmp", map[string]string{"key": ""})
+	require.NoError(t, os.Chmod(private, 0o700))
 
-	var first scratchGuess
-	require.True(t, first.wantsCopy(entries, 1))
-	require.False(t, first.wantsCopy(entries, 2))
-	require.True(t, first.wasMade.Load())
-	require.True(t, (&scratchGuess{isReversed: true}).wantsCopy(entries, 2))
+	var log scratchLog
+	s := &sandbox{view: newHostView(os.Geteuid()+1, nil)}
+	for _, folder := range []string{settings, empty, empty + "/missing", private, settings} {
+		log.add(folder, s.scratchEntries(folder))
+	}
+
+	sentences := log.sentences()
+	require.Len(t, sentences, 2)
+	require.Contains(t, sentences[0], "copied "+settings+" from")
+	require.Contains(t, sentences[1], "did not copy "+private+" into")
 }
 
 // lockingSystem exits at once if it finds the file LOCK in a folder.
@@ -114,13 +122,15 @@ func (s lockingSystem) Launch(e cluster.Endpoint) cluster.Launch {
 	return l
 }
 
-func TestANodeThatRejectsALeftoverStartsWithoutIt(t *testing.T) {
+func TestAFailedStartNamesTheCopiedFolder(t *testing.T) {
 	r := newRuns(t)
 	if _, err := mountingDaemon(cluster.Process{Binary: "/bin/sh"}); err != nil {
 		t.Skip(err)
 	}
 
 	leftover := makeScratch(t, "/tmp", map[string]string{"LOCK": ""})
-	c := startOneNode(t, r, lockingSystem{clustertest.System(t), leftover})
-	require.True(t, c.scratch.isReversed)
+	sys := lockingSystem{clustertest.System(t), leftover}
+	_, err := New(r.options()).Start(t.Context(), sys, history.OnRegister, []history.NodeID{"n1"})
+	require.ErrorIs(t, err, cluster.ErrExited)
+	require.ErrorContains(t, err, "Senkei copied "+leftover)
 }

@@ -73,6 +73,12 @@ type ExitAdviser interface {
 	ExitAdvice() string
 }
 
+// FolderCopier is a cluster whose nodes may start with copies of this machine's temporary folders.
+type FolderCopier interface {
+	// CopiedFolders returns sentences that name the folders that were copied, and those that could not be.
+	CopiedFolders() []string
+}
+
 // LogTailer is a cluster that can quote the last lines of a node's log.
 type LogTailer interface {
 	Said(ctx context.Context, n history.NodeID, lines int) string
