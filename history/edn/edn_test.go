@@ -183,6 +183,7 @@ func TestNemesisEventsBecomeFaults(t *testing.T) {
 	require.Equal(t, []history.Span{
 		{ID: 1, Kind: "partition", Text: `start-partition [:isolated {"n1" #{"n2"}}]`, From: 0, Seen: 2, To: 7, Start: 1, SeenAt: 3, End: 8},
 		{ID: 2, Kind: "kill", Text: `kill {"n1" :killed}`, From: 1, Seen: 3, To: 5, Start: 2, SeenAt: 4, End: 6},
+		{ID: 3, Kind: "pause", Text: "pause (ended with an error)", From: 9, Seen: 10, To: history.Never, Start: 10, SeenAt: 11, End: 10},
 	}, h.Faults)
 }
 

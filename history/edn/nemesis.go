@@ -11,7 +11,8 @@ import (
 // Jepsen writes two info events for each of these operations: one when it begins, and one when it ends. A
 // fault counts as in force from the end of the injecting operation to the beginning of the healing operation, and as
 // being injected during the former.
-// Jepsen does not record whether the fault really took effect.
+// Jepsen does not record whether the fault really took effect. Even an injection that ends with an error may have hit
+// some nodes, so its fault counts too, until the next healing.
 //
 // The names of the operations follow jepsen.nemesis.combined. To recognize another pair, add it to injections
 // and healings.
@@ -40,16 +41,20 @@ var (
 // Senkei wrote, which already have those fields.
 func (t *faultTracker) observe(p *rawEvent) {
 	hasFaultFields := p.Fault != nil || p.Phase != ""
-	if hasFaultFields || p.Type != "info" {
+	if hasFaultFields || p.F == "leader" {
 		return
 	}
-	if p.Error != "" || p.F == "leader" {
+	isCompletion := t.begun[p.F] && (p.Type == "ok" || p.Type == "fail")
+	if p.Type != "info" && !isCompletion {
 		return
 	}
+
+	// An error always ends its operation. A healing that failed may have left its fault in force. It does not count as
+	// understood, so that the user is told of that.
 	_, injects := injections[p.F]
 	_, heals := healings[p.F]
-	p.Understood = injects || heals
-	t.begun[p.F] = !t.begun[p.F]
+	p.Understood = (injects || heals) && !p.hasFailed()
+	t.begun[p.F] = !t.begun[p.F] && !p.hasFailed()
 	t.hasKills = t.hasKills || p.F == "kill"
 
 	t.inject(p)
@@ -87,8 +92,15 @@ func (t *faultTracker) inject(p *rawEvent) {
 	if p.value.Line > 0 && p.value.Kind != form.Nil {
 		text += " " + excerpt(p.value)
 	}
+	if p.hasFailed() {
+		text += " (ended with an error)"
+		p.Error = "" // the Assembler would drop the fault
+	}
 	p.F, p.Text, p.Fault = kind, text, &id
 }
+
+// hasFailed reports whether the nemesis event e ends its operation with an error.
+func (e *rawEvent) hasFailed() bool { return e.Error != "" || e.Type == "fail" }
 
 // heal handles a nemesis event p that undoes an earlier fault, as :resume undoes :pause. It gives p the ID of
 // that fault and the phase "heal". If p undoes none of the faults in force, it stays unchanged.

@@ -17,6 +17,11 @@ func FaultCounts(counts map[string]int) string {
 			return "an unreliable network"
 		case "operator":
 			return Count(n, "operator action")
+		case "fault": // an imported history does not say which kind
+			if len(counts) == 1 {
+				return Number(n)
+			}
+			return Count(n, "unnamed fault")
 		case "cut-off":
 			return Count(n, "node") + " cut off for good"
 		default:
