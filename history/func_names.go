@@ -72,6 +72,12 @@ func (f unknownFuncs) remedy() string {
 		return fmt.Sprintf("no function subtracts, so record %s as add with a negative value", textfmt.Escape(f[i]))
 	}
 
+	// A mapping would name one operation with its arguments.
+	if slices.ContainsFunc(f, isCollection) {
+		return "write the function's name alone; in rows of JSON, name the field that holds it, " +
+			"as in --columns function=command.type"
+	}
+
 	const limit = 20
 	var pairs []string
 	guessed := true
@@ -88,6 +94,11 @@ func (f unknownFuncs) remedy() string {
 		return "pass " + flag + " if this is what they mean"
 	}
 	return fmt.Sprintf("pass %s, with one of %s", flag, listFuncs())
+}
+
+// isCollection reports whether the name of a function is the text of an object or a list.
+func isCollection(name string) bool {
+	return strings.HasPrefix(name, "{") || strings.HasPrefix(name, "[")
 }
 
 func isDecrement(name string) bool {

@@ -218,10 +218,11 @@ func (s *sample) isHeader(row []string) bool {
 	return known >= 3 || (known == 2 && countFilled(row) <= 4)
 }
 
-// isInColumnsFlag reports whether the --columns flag mentions the column with this name.
+// isInColumnsFlag reports whether the --columns flag mentions the column with this name, or a part of it.
 func (s *sample) isInColumnsFlag(column string) bool {
 	for _, name := range s.columns {
-		if name != "" && foldName(name) == foldName(column) {
+		isPart := strings.HasPrefix(foldPath(name), foldPath(column)+".")
+		if name != "" && foldName(name) == foldName(column) || isPart {
 			return true
 		}
 	}

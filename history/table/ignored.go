@@ -63,21 +63,26 @@ func (t *table) recordUnused(o *operation) {
 	}
 	for r := role(0); o.unused>>r != 0; r++ {
 		if o.unused>>r&1 != 0 && !slices.Contains(t.ignore, r.String()) {
-			what, remedy := t.describeUnused(r, o.f)
+			what, remedy := t.describeUnused(r, o)
 			t.assembler.Ignore(history.Ignored{What: what, Line: o.line, Decisive: true, Remedy: remedy})
 		}
 	}
 }
 
-// describeUnused describes the cells of role r that operations of the function f have no use for.
-func (t *table) describeUnused(r role, f history.Func) (what, remedy string) {
+// describeUnused describes the cells of role r that rows like that of o have no use for.
+func (t *table) describeUnused(r role, o *operation) (what, remedy string) {
+	f := o.f
 	if r == roleFound && f == history.CAS {
 		return "the found in rows of cas", "If false means that the cas was refused, also pass " +
 			columnsFlag(t.header, roleFound, t.column[r]) + " " + columnsFlag(t.header, roleSwapped, t.column[r]) +
 			"; if it is irrelevant, pass --ignore found."
 	}
 	if r != roleStatus {
-		return "the " + r.String() + " in rows of " + string(f),
+		rows := "rows"
+		if o.eventType != "" {
+			rows = "the " + o.eventType
+		}
+		return "the " + r.String() + " in " + rows + " of " + string(f),
 			"No model checks it; if it is irrelevant, pass --ignore " + r.String() + "."
 	}
 	column := t.column[t.outcomeRole()] // see interpreter.mayDenyFinding and interpreter.mayDenySwap

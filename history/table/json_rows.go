@@ -28,7 +28,7 @@ type jsonObject struct {
 // rowFinder searches a JSON document for objects that could serve as the rows of a table, with one field for
 // each column. Such objects may be at the top level of the document, or in any array within it.
 type rowFinder struct {
-	columns       map[string]string       // see Options
+	options       Options
 	lists         map[string][]jsonObject // by path; "" is the top level
 	truncatedLine int                     // line of a truncated object; 0 for none
 	scalars       map[string][]int        // lines of the values that are not rows and contain no rows, by path
@@ -134,7 +134,7 @@ func (f *rowFinder) isRow(text json.RawMessage) bool {
 	_ = json.Unmarshal(text, &parts)
 	known := 0
 	for name := range parts {
-		if h := (sample{columns: f.columns}); isCommonName(foldName(name)) || h.isInColumnsFlag(name) {
+		if h := (sample{columns: f.options.Columns}); isCommonName(foldName(name)) || h.isInColumnsFlag(name) {
 			known++
 		}
 	}
@@ -194,8 +194,9 @@ func (f *rowFinder) selectRows() (string, error) {
 	var found []string
 	for _, path := range all {
 		var c stringIndex
-		c.flatten(nil, "", f.lists[path][0].value, nil)
-		if h := (sample{names: c.list, columns: f.columns}); h.isHeader(c.list) {
+		first := f.lists[path][:1]
+		c.flatten(nil, "", first[0].value, findEnvelopes(first, f.options))
+		if h := (sample{names: c.list, columns: f.options.Columns}); h.isHeader(c.list) {
 			found = append(found, path)
 		}
 	}

@@ -13,14 +13,14 @@ import (
 )
 
 // DecodeObjects reads a table whose rows are JSON objects. The objects may be concatenated, in a top-level array, or in
-// an array nested in an object. Each field name is a column. Nested request and response objects are flattened into
-// columns such as Input.Key.
+// an array nested in an object. Each field name is a column. Nested requests and responses, and the objects into which
+// Options.Columns reaches, are flattened into columns such as Input.Key.
 func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 	text, err := io.ReadAll(r)
 	if err != nil {
 		return history.History{}, fmt.Errorf("read history: %w", err)
 	}
-	f := rowFinder{columns: o.Columns, lists: map[string][]jsonObject{}, scalars: map[string][]int{}}
+	f := rowFinder{options: o, lists: map[string][]jsonObject{}, scalars: map[string][]int{}}
 	if err := f.scan(text); err != nil {
 		return history.History{}, err
 	}
@@ -29,7 +29,7 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 		return history.History{}, err
 	}
 	list := f.lists[path]
-	envelopes := findEnvelopes(list)
+	envelopes := findEnvelopes(list, o)
 	c := columnsOf(list[0], envelopes)
 	fields := make([][]field, len(list))
 	for i, object := range list {
@@ -106,7 +106,7 @@ func BeginsObjects(text string) bool {
 
 // columnsOf returns a column name for each field of a JSON object, in the file's order. For example,
 // {"op":"read","in":{"key":"x"}} gives op and in.key.
-func columnsOf(first jsonObject, envelopes map[string]bool) (ordered stringIndex) {
+func columnsOf(first jsonObject, envelopes *envelopes) (ordered stringIndex) {
 	var all stringIndex
 	all.flatten(nil, "", first.value, envelopes)
 	var walk func(under string, text json.RawMessage)
@@ -120,7 +120,8 @@ func columnsOf(first jsonObject, envelopes map[string]bool) (ordered stringIndex
 			_ = d.Decode(&value)
 			if _, known := all.index[column]; known {
 				ordered.number(column)
-			} else if value[0] == '{' {
+			}
+			if value[0] == '{' {
 				walk(column+".", value)
 			}
 		}
@@ -133,18 +134,20 @@ func columnsOf(first jsonObject, envelopes map[string]bool) (ordered stringIndex
 // cells in row, which it grows as needed and returns. s maps column names to positions in the row, and
 // flatten adds any new names to s.
 //
-// prefix is put in front of each column name. It is empty except in recursive calls. For envelopes, see
-// findEnvelopes.
-func (s *stringIndex) flatten(row []field, prefix string, object history.Value, envelopes map[string]bool) []field {
+// prefix is put in front of each column name. It is empty except in recursive calls.
+func (s *stringIndex) flatten(row []field, prefix string, object history.Value, envelopes *envelopes) []field {
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
-		// Give the fields of a nested request or response columns of their own. For example,
-		// {"Input":{"Key":1}} fills the column Input.Key.
-		if value.IsMap() && (isRequestOrResponse(text, value) || envelopes[text] && isEmptyOrHasFlag(value)) {
-			row = s.flatten(row, prefix+text+".", value, nil)
+		path := prefix + text
+		isOpened := value.IsMap() && envelopes.opens(path, value)
+		if isOpened {
+			row = s.flatten(row, path+".", value, envelopes)
+		}
+		if !envelopes.isColumn(prefix, path, isOpened) {
 			continue
 		}
-		i := s.number(prefix + text)
+
+		i := s.number(path)
 		for len(row) <= i {
 			row = append(row, field{})
 		}
@@ -154,55 +157,6 @@ func (s *stringIndex) flatten(row []field, prefix string, object history.Value, 
 		}
 	}
 	return row
-}
-
-// Common names of nested request and response objects.
-var (
-	requestNames  = strings.Fields("input in request req args arg params invocation invoke op operation call")
-	responseNames = strings.Fields("output out response resp result reply ret return completion")
-)
-
-// isRequestOrResponse reports whether a nested object is a request or a response rather than a value.
-func isRequestOrResponse(name string, object history.Value) bool {
-	name = foldName(name)
-	isResponse := slices.Contains(responseNames, name)
-	if !isResponse && !slices.Contains(requestNames, name) {
-		return false
-	}
-	for inner, value := range object.Entries() {
-		text, _ := inner.Text()
-		text = foldName(text)
-		isAnswer := isResponse && isBool(string(value)) && (isSuccessFlagName(text) || isSwapFlagName(text))
-		if isAnswer || isCommonName(text) {
-			return true
-		}
-	}
-	return false
-}
-
-// findEnvelopes returns the names of the fields that hold a request or a response in some row. In other rows, such a
-// field may hold one without any familiar name, such as {} or {"won":false}.
-func findEnvelopes(rows []jsonObject) map[string]bool {
-	envelopes := map[string]bool{}
-	for _, row := range rows {
-		for name, value := range row.value.Entries() {
-			if value.IsMap() {
-				text, _ := name.Text()
-				envelopes[text] = envelopes[text] || isRequestOrResponse(text, value)
-			}
-		}
-	}
-	return envelopes
-}
-
-// isEmptyOrHasFlag tells a short request or response from data, such as the balances of a bank.
-func isEmptyOrHasFlag(object history.Value) bool {
-	for _, value := range object.Entries() {
-		if isBool(string(value)) {
-			return true
-		}
-	}
-	return object == "{}"
 }
 
 // canonicalColumnName normalizes a possibly nested column name: Input.Key is "key", and Output.Value is "result".

@@ -3,6 +3,7 @@ package table
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"senkei/history"
 	"senkei/history/internal/fields"
@@ -14,9 +15,28 @@ import (
 
 // checkUnassigned returns an error if an unassigned column may affect the verdict.
 func (s *sample) checkUnassigned(l *layout) error {
-	return cmp.Or(s.checkStatusOfSwaps(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes), s.checkMissingKey(l),
-		s.checkDuplicateRoles(l), s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l),
+	return cmp.Or(s.checkStatusOfSwaps(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes),
+		s.checkHiddenOutcomes(l, func(column int, _ []string) bool { return s.mayTagResponses(l, column) }),
+		s.checkMissingKey(l), s.checkDuplicateRoles(l), s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l),
 		s.checkHiddenOutcomes(l, func(column int, cells []string) bool { return s.isNumericFlag(l, column, cells) }))
+}
+
+// mayTagResponses reports whether a field beside a nested result may be all that tells a failure from a success, as in
+// {"tag":"NotLeader"} and {"tag":"Ok","value":3}. That is so if it varies, and holds a word where the result is missing.
+func (s *sample) mayTagResponses(l *layout, column int) bool {
+	if l.has(roleStatus) || !l.has(roleResult) || s.countDistinct(column) < 2 {
+		return false
+	}
+	envelope, _, isNested := strings.Cut(cellAt(s.names, l.column[roleResult]), ".")
+	if !isNested || !strings.HasPrefix(cellAt(s.names, column), envelope+".") {
+		return false
+	}
+
+	return slices.ContainsFunc(s.rows, func(row []string) bool {
+		cell := cellAt(row, column)
+		isWord := !isNullOrBoolean(cell) && !isTime(cell)
+		return isWord && l.cell(row, roleResult) == "" && l.isSuccessfulRow(row)
+	})
 }
 
 // isNumericFlag reports whether a column of 0 and 1 behaves like a flag for outcomes, and unlike the number of a shard:

@@ -1,0 +1,98 @@
+package formats_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"senkei/history"
+	"senkei/history/formats"
+)
+
+// loadRows reads a table of JSON whose rows have the given fields, and follow each other in time.
+func loadRows(t *testing.T, columns string, rows ...string) (*formats.File, error) {
+	var text strings.Builder
+	for i, row := range rows {
+		fmt.Fprintf(&text, `{"client":0,%s,"start":%d,"end":%d}`+"\n", row, 100+20*i, 110+20*i)
+	}
+
+	o := formats.Options{Columns: map[string]string{}}
+	for entry := range strings.FieldsSeq(columns) {
+		role, column, _ := strings.Cut(entry, "=")
+		o.Columns[role] = column
+	}
+	return load(t, text.String(), o)
+}
+
+func TestNestedFieldsAreColumns(t *testing.T) {
+	for name, c := range map[string]struct {
+		columns     string
+		write, read string
+	}{
+		"in the place of the function": {
+			"", `"action":{"type":"put","key":"x","value":7}`, `"action":{"type":"get","key":"x"},"reply":{"value":7}`,
+		},
+		"at any depth": {
+			"function=m.h.verb key=m.h.on value=m.b.n result=a.b.n",
+			`"m":{"h":{"verb":"put","on":"x"},"b":{"n":7}},"a":{}`, `"m":{"h":{"verb":"get","on":"x"}},"a":{"b":{"n":7}}`,
+		},
+		"under a name in another case": {
+			"function=what.tag", `"What":{"Tag":"Write","key":"x","value":7}`, `"What":{"Tag":"Read","key":"x"},"result":7`,
+		},
+	} {
+		f, err := loadRows(t, c.columns, c.write, c.read)
+		require.NoError(t, err, name)
+		require.Empty(t, f.Account.Ignored, name)
+		require.Equal(t, history.Input{F: history.Write, Key: "x", Value: "7"}, f.History.Ops[0].In, name)
+		require.Equal(t, history.Value("7"), f.History.Ops[1].Out.Value, name)
+	}
+}
+
+func TestAFieldThatIsOpenedInOneRowIsOpenedInAll(t *testing.T) {
+	rows := []string{
+		`"op":"put","value":1,"reply":{"variant":"Ok"}`,
+		`"op":"put","value":2,"reply":{"variant":"Timeout"}`,
+		`"op":"get","reply":{"variant":"Ok","value":1}`,
+	}
+	f, err := loadRows(t, "status=reply.variant", rows...)
+	require.NoError(t, err)
+	require.Equal(t, history.OK, f.History.Ops[0].Outcome)
+	require.Equal(t, history.Unknown, f.History.Ops[1].Outcome)
+
+	// Without the flag, a failure must not pass for a success, whatever it is called.
+	for _, failure := range []string{"Timeout", "NotLeader"} {
+		rows[1] = fmt.Sprintf(`"op":"put","value":2,"reply":{"variant":%q}`, failure)
+		_, err = loadRows(t, "", rows...)
+		require.ErrorContains(t, err, "reply.variant may tell how an operation ended")
+	}
+}
+
+func TestAnObjectThatIsAValueStaysWhole(t *testing.T) {
+	f, err := loadRows(t, "",
+		`"op":"transfer","value":{"from":"a","to":"b","amount":1},"result":{"ok":true}`, `"op":"read","result":{"a":4,"b":6}`)
+	require.NoError(t, err)
+	require.Equal(t, history.Value(`{"a":4,"b":6}`), f.History.Ops[1].Out.Value)
+
+	f, err = loadRows(t, "key=doc.id value=doc", `"op":"put","doc":{"id":"x","n":1}`)
+	require.NoError(t, err)
+	require.Empty(t, f.Account.Ignored)
+	require.Equal(t, history.Input{F: history.Write, Key: "x", Value: `{"id":"x","n":1}`}, f.History.Ops[0].In)
+
+	f, err = loadRows(t, "", `"label":{"value":2},"op":"put","value":1`)
+	require.NoError(t, err)
+	require.Equal(t, history.Value("1"), f.History.Ops[0].In.Value)
+}
+
+func TestNoObjectIsProposedAsTheNameOfAFunction(t *testing.T) {
+	for _, rows := range [][]string{
+		{`"op":"Read","result":1`, `"op":{"Put":1}`},
+		{`"op":["put","x",1]`},
+		{`"command":{"Put":1}`},
+	} {
+		_, err := loadRows(t, "", rows...)
+		require.ErrorContains(t, err, "--columns", rows)
+		require.NotContains(t, err.Error(), "--map", rows)
+	}
+}
