@@ -32,7 +32,8 @@ import (
 //  5. The operations after the final reads cannot be read from their file, were not all checked, or got a wrong answer
 //     under a user's own workload, whose rules they may not suit (merge).
 //  6. The history could hardly have shown a violation: no operation or no read succeeded, nobody read a set after an
-//     add, no poll of a log returned an entry, many answers were not understood, or the store hardly served.
+//     add, no poll of a log returned an entry, many answers were not understood, the store hardly served, or the
+//     compressed history lacks its end.
 //     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
 //  7. An answer that counts as a result had no readable value (addAnswerCheck).
 //
@@ -60,6 +61,12 @@ func (j *runJudge) check(
 	}
 
 	if unknown, hasFailed := t.infrastructureFailure(); hasFailed {
+		return checker.Merge("run", unknown), unknown, nil
+	}
+
+	// The other files of a run that ended describe all of its history, and would contradict a part of it.
+	if r.Account.IsTruncated() && !t.Ended.IsZero() {
+		unknown := unproved("the compressed history lacks its end; copy the whole directory again")
 		return checker.Merge("run", unknown), unknown, nil
 	}
 	if t.HasOnlyProgram() {

@@ -91,7 +91,9 @@ func NewAssembler(o Options) *Assembler {
 func (a *Assembler) Preview(e *Event, _ []Field) {
 	e.Value, e.Result = a.renameMicros(e.Value), a.renameMicros(e.Result)
 	a.times.observe(e)
-	a.unknownFuncs.observe(e, a.options.Functions)
+	if e.Type != typeInfo { // it repeats the function of its invocation, or needs none; see isHousekeeping
+		a.unknownFuncs.observe(e, a.options.Functions)
+	}
 	begun := a.previewed[processName(e)] // e's invocation, if e is a completion
 	a.versions.observe(e, &begun)
 	a.results.observe(e, &begun, a.options.Functions)
@@ -135,6 +137,7 @@ func (a *Assembler) errorf(format string, args ...any) error {
 //   - If "value" lists a transaction's operations, "f" may also be "read", "write" or missing.
 //   - A nemesis event needs a fault ID or a phase, to show when the fault was in force. Add counts and skips
 //     the events that have neither.
+//   - Add counts and skips a client's "info" event that ends no operation, unless it names an update.
 //   - Add skips all monitor events except "leader".
 func (a *Assembler) Add(line int, e Event) error { return a.submit(line, &e) }
 
@@ -164,6 +167,11 @@ func (a *Assembler) apply(line int, e *Event) error {
 	if err := a.assignProcess(e); err != nil {
 		return err
 	}
+	if a.isHousekeeping(e) {
+		a.notes.housekeeping.add(e.F)
+		_, err := a.advance(e)
+		return err
+	}
 	if e.Process != nil && *e.Process >= 0 {
 		a.ignored.clientEvents++
 		if *e.Process < firstProvisionalProcess {
@@ -178,11 +186,10 @@ func (a *Assembler) apply(line int, e *Event) error {
 	if err := a.validate(e); err != nil {
 		return err
 	}
-	position, err := a.position(e)
+	position, err := a.advance(e)
 	if err != nil {
 		return err
 	}
-	a.nextPosition = position + 1
 	if *e.Process < 0 && e.resemblesOperation() {
 		a.Ignore(Ignored{
 			What: "events of " + e.F + " that belong to no client's operation", Line: line, Decisive: true,
@@ -345,6 +352,21 @@ func (a *Assembler) validate(e *Event) error {
 	return nil
 }
 
+// advance returns the event's position in the history, and moves past it.
+func (a *Assembler) advance(e *Event) (int, error) {
+	position, err := a.position(e)
+	if err != nil {
+		return 0, err
+	}
+
+	isFirst := a.nextPosition == 0 // a file may count from any number
+	if !isFirst && position > a.nextPosition {
+		a.h.HasIndexGaps = true
+	}
+	a.nextPosition = position + 1
+	return position, nil
+}
+
 // position returns the event's position in the history. That is e.Index if the event has an index, and
 // otherwise the next free position. As in Jepsen, an index of -1 counts as no index.
 func (a *Assembler) position(e *Event) (int, error) {
@@ -388,7 +410,7 @@ func (a *Assembler) History() (History, error) {
 	a.reportTimeOrder()
 	h := a.h
 	if !a.options.Origins {
-		h.Origins = nil
+		h.Origins, h.HasIndexGaps = nil, false
 	}
 	h.Ignored = a.ignored.entries()
 	for i := range h.Ops {

@@ -14,7 +14,7 @@ import "time"
 func (a *Assembler) addFaultEvent(e *Event, position int) error {
 	if e.Fault == nil && e.Phase == "" {
 		if !e.Understood {
-			a.notes.countUnknownFault(e.F)
+			a.notes.unknownFaults.add(e.F)
 		}
 		return nil
 	}

@@ -26,6 +26,9 @@ type History struct {
 	// Anonymous is set if the file does not say which client performed each operation. The processes are then
 	// made up, and do not represent client sessions.
 	Anonymous bool
+	// HasIndexGaps is set if the indexes of the file's events skip numbers, as in the log of one client among several.
+	// Like Origins, it is filled in only if Options.Origins is set.
+	HasIndexGaps bool
 }
 
 // Origin is the place of an operation in its file.

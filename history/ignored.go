@@ -31,6 +31,11 @@ type Ignored struct {
 	MayBeKey bool `json:"-"`
 	// IsEmptyPoll is set for polls that were left out because they returned nothing.
 	IsEmptyPoll bool `json:"-"`
+	// IsMissingEnd is set for the lost end of compressed data. It may have held any number of operations, so the rest
+	// is never valid.
+	IsMissingEnd bool `json:"-"`
+	// IsDisorder is set for times that contradict the order of the lines.
+	IsDisorder bool `json:"-"`
 	// Remedy is a sentence of advice for the user. It says how to make Senkei use the ignored input, or how
 	// to declare it irrelevant.
 	Remedy string `json:"remedy,omitempty"`
@@ -118,6 +123,9 @@ func (a *Assembler) IgnoreCut(line int) {
 func (a *Assembler) Inspect(line int, e *Event, others []Field) {
 	if e.isFromHarness() {
 		return // no verdict rests on the events of the nemesis
+	}
+	if e.Type == typeInfo && a.isForeign(e) {
+		return // Add skips the event, or refuses it
 	}
 	if e.Type == typeInvoke {
 		a.ignored.invocations++

@@ -12,21 +12,32 @@ import (
 // notes counts the oddities that the Assembler finds in a file. The method messages turns the counts into warnings for
 // History.Notes.
 type notes struct {
-	unknownFaults     int      // nemesis events that were not understood
-	unknownFaultFuncs []string // the functions of those events
-	okWithError       int      // ok events that have an error text
-	okWithErrorLines  []string // lines of the first few such events
-	custom            []string // sentences from Assembler.Note
+	unknownFaults    skippedEvents // nemesis events that were not understood
+	housekeeping     skippedEvents // see Assembler.isHousekeeping
+	okWithError      int           // ok events that have an error text
+	okWithErrorLines []string      // lines of the first few such events
+	custom           []string      // sentences from Assembler.Note
 
 	denied, deniedLine int // number of events seen by countDenied, and the line of the first
 }
 
-// countUnknownFault counts a nemesis event that was not understood.
-func (n *notes) countUnknownFault(f string) {
-	n.unknownFaults++
-	if !slices.Contains(n.unknownFaultFuncs, f) {
-		n.unknownFaultFuncs = append(n.unknownFaultFuncs, f)
+// skippedEvents counts events that are left out of the history.
+type skippedEvents struct {
+	count int
+	funcs []string // their distinct functions
+}
+
+func (s *skippedEvents) add(f string) {
+	s.count++
+	if !slices.Contains(s.funcs, f) {
+		s.funcs = append(s.funcs, f)
 	}
+}
+
+// String returns the count and the first few functions, as in "4 (setup, teardown)".
+func (s skippedEvents) String() string {
+	const limit = 6
+	return fmt.Sprintf("%d (%s)", s.count, printable(textfmt.JoinFirst(s.funcs, limit)))
 }
 
 // countOKWithError counts e if it is an ok event with an error text. Such an event is still treated as successful.
@@ -52,11 +63,13 @@ func (n *notes) countDenied(line int) {
 
 // messages returns a message for the user about each kind of oddity that was found in the file.
 func (n *notes) messages() []string {
-	const limit = 6
 	all := slices.Clone(n.custom)
-	if n.unknownFaults > 0 {
-		all = append(all, fmt.Sprintf("Nemesis operations that were not understood: %d (%s). Faults may have been in "+
-			"force that are not shown.", n.unknownFaults, printable(textfmt.JoinFirst(n.unknownFaultFuncs, limit))))
+	if n.unknownFaults.count > 0 {
+		all = append(all, fmt.Sprintf("Nemesis operations that were not understood: %s. Faults may have been in "+
+			"force that are not shown.", n.unknownFaults))
+	}
+	if n.housekeeping.count > 0 {
+		all = append(all, fmt.Sprintf("Events of type info without an invocation are left out: %s.", n.housekeeping))
 	}
 	if n.denied > 0 {
 		all = append(all, fmt.Sprintf("Events of type ok with a false or a 0 that denies their effect do not count "+

@@ -52,7 +52,9 @@ func (a *Assembler) reportTimeOrder() {
 	if o.count == 0 || o.isJitter() {
 		return
 	}
-	a.Ignore(Ignored{What: "times that contradict the order of the lines", Count: o.count, Line: o.line, Decisive: true})
+	a.Ignore(Ignored{
+		What: "times that contradict the order of the lines", Count: o.count, Line: o.line, Decisive: true, IsDisorder: true,
+	})
 	subject := "1 event is in a different order than its time says"
 	if o.count > 1 {
 		subject = fmt.Sprintf("%d events are in a different order than their times say", o.count)

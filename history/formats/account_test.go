@@ -38,12 +38,13 @@ func TestRowsAreNotMistakenForDbcop(t *testing.T) {
 func TestUnusedEvidenceIsReported(t *testing.T) {
 	const log = "INFO [2024-01-01 10:00:00,000] jepsen worker 0 - jepsen.util 0\t"
 	for want, text := range map[string]string{
-		`the field "zone"`:   pair(0, "write", "1", "1", `,"zone":1`) + pair(0, "write", "2", "2", `,"zone":2`),
-		"the result in the":  strings.Replace(pair(0, "write", "1", "1", ""), `"ok"`, `"ok","result":7`, 1),
-		"the result in rows": "client,op,value,start,end,result\n1,add,1,1,2,1\n",
-		"the column zone":    "client,op,key,value,start,end,zone\n1,put,a,1,1,2,3\n1,put,a,2,3,4,4\n",
-		"times that":         pair(0, "txn", `[["w","x",1]]`, `[["w","x",1]]`, `,"time":9`) + pair(1, "txn", `[["w","x",2]]`, `[["w","x",2]]`, `,"time":5`),
-		"may be cut off":     log + ":invoke\t:write\t45\n" + log + ":ok\t:write\t45\n" + log + ":invoke\t:read\tnil\n" + log + ":ok\t:read\t4",
+		`the field "zone"`:                pair(0, "write", "1", "1", `,"zone":1`) + pair(0, "write", "2", "2", `,"zone":2`),
+		"the result in the":               strings.Replace(pair(0, "write", "1", "1", ""), `"ok"`, `"ok","result":7`, 1),
+		"the result in rows":              "client,op,value,start,end,result\n1,add,1,1,2,1\n",
+		"the value in the invoke of read": "process,type,f,value,time\n0,invoke,read,-1,1\n0,ok,read,1,2\n",
+		"the column zone":                 "client,op,key,value,start,end,zone\n1,put,a,1,1,2,3\n1,put,a,2,3,4,4\n",
+		"times that":                      pair(0, "txn", `[["w","x",1]]`, `[["w","x",1]]`, `,"time":9`) + pair(1, "txn", `[["w","x",2]]`, `[["w","x",2]]`, `,"time":5`),
+		"may be cut off":                  log + ":invoke\t:write\t45\n" + log + ":ok\t:write\t45\n" + log + ":invoke\t:read\tnil\n" + log + ":ok\t:read\t4",
 	} {
 		f, err := load(t, text, formats.Options{})
 		require.NoError(t, err, want)

@@ -111,6 +111,30 @@ func (d *decompressor) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// wholeLineReader reads decompressed text, and drops the line within which the compressed data was cut off. Otherwise a
+// read of 123 could pass for a read of 12.
+type wholeLineReader struct {
+	in     *bufio.Reader
+	source *decompressor
+	unread []byte // the rest of the current line, in the buffer of in
+}
+
+func (r *wholeLineReader) Read(b []byte) (int, error) {
+	if len(r.unread) == 0 {
+		line, err := r.in.ReadSlice('\n')
+		isTorn := errors.Is(err, io.EOF) && r.source.isTruncated
+		hasFailed := err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, bufio.ErrBufferFull)
+		if isTorn || hasFailed || len(line) == 0 {
+			return 0, err
+		}
+		r.unread = line
+	}
+
+	n := copy(b, r.unread)
+	r.unread = r.unread[n:]
+	return n, nil
+}
+
 func corruptionError(name string, err error) error {
 	return history.NewLineError(0, "the %s data is damaged (%v); take a whole copy of the file", name, err)
 }

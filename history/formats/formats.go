@@ -35,6 +35,9 @@ type Format struct {
 	Keyable bool
 	// Columned is set if the format supports Options.Columns.
 	Columned bool
+
+	isEventLog   bool // its lines are events, in the order in which they happened
+	hasOpenLines bool // only the line break ends an event, so a part of a line may pass for a whole one
 }
 
 // Writable reports whether the format supports writing. It finds out by encoding an empty history.
@@ -73,7 +76,7 @@ func All() Table {
 				o.Paired = o.Keyed
 				return o.Options.Decode(r)
 			},
-			Encode: history.Encode, Keyable: true,
+			Encode: history.Encode, Keyable: true, isEventLog: true,
 			Begins: func(head string) bool { return looksJSON(head) && !table.BeginsObjects(head) },
 		},
 		{
@@ -81,28 +84,29 @@ func All() Table {
 			Decode: func(r io.Reader, o Options) (history.History, error) {
 				return edn.Decode(r, edn.Options{Keyed: o.Keyed, Options: o.Options})
 			},
-			Encode: edn.Encode, Begins: looksEDN, Keyable: true,
+			Encode: edn.Encode, Begins: looksEDN, Keyable: true, isEventLog: true,
 		},
 		{
 			Name: "jepsen-txt", Summary: "the lines of Jepsen's history.txt and jepsen.log (read, not written)",
 			Decode: func(r io.Reader, o Options) (history.History, error) {
 				return edn.DecodeText(r, edn.Options{Keyed: o.Keyed, Options: o.Options})
 			},
-			Encode: readOnlyEncoder("edn"), Begins: edn.BeginsText, Keyable: true,
+			Encode: readOnlyEncoder("edn"), Begins: edn.BeginsText, Keyable: true, isEventLog: true, hasOpenLines: true,
 		},
 		{
 			Name: "porcupine-etcd", Summary: "the log of Jepsen's etcd test that Porcupine ships: one register",
 			Decode: func(r io.Reader, o Options) (history.History, error) {
 				return porcupinelog.DecodeEtcd(r, o.Options)
 			},
-			Encode: porcupinelog.EncodeEtcd, Begins: func(head string) bool { return strings.HasPrefix(head, "INFO") },
+			Encode: porcupinelog.EncodeEtcd, isEventLog: true, hasOpenLines: true,
+			Begins: func(head string) bool { return strings.HasPrefix(head, "INFO") },
 		},
 		{
 			Name: "porcupine-kv", Summary: "the log of a key-value store that Porcupine ships: get, put, append",
 			Decode: func(r io.Reader, o Options) (history.History, error) {
 				return porcupinelog.DecodeKV(r, o.Options)
 			},
-			Encode: porcupinelog.EncodeKV, Begins: looksKV,
+			Encode: porcupinelog.EncodeKV, Begins: looksKV, isEventLog: true,
 		},
 		{
 			Name: "json-rows", Summary: "objects of JSON, one for each operation, " +

@@ -44,7 +44,18 @@ type Account struct {
 	Compression string            `json:"compression,omitempty"` // gzip or zstd
 	Ignored     []history.Ignored `json:"ignored,omitempty"`
 	Notes       []string          `json:"notes,omitempty"`
+
+	isPrefix bool // the file is truncated, and all that it lacks happened after all that it holds
 }
+
+// IsTruncated reports whether the file's compressed data lacks its end.
+func (a Account) IsTruncated() bool {
+	return slices.ContainsFunc(a.Ignored, func(part history.Ignored) bool { return part.IsMissingEnd })
+}
+
+// MayLackEarlierEvents reports whether the file is truncated, and its lost part may hold events that happened before
+// the last one that was read. For example, the rows of a table may come in any order.
+func (a Account) MayLackEarlierEvents() bool { return a.IsTruncated() && !a.isPrefix }
 
 // Decisive returns the ignored parts that could change the verdict.
 func (a Account) Decisive() []history.Ignored {
@@ -264,22 +275,27 @@ func openText(r io.Reader, o Options) (*textStream, error) {
 }
 
 // buildAccount returns the Account that tells the user how the file was read. If the file was compressed, the
-// Account names the compression, and warns if the compressed data was truncated. Call buildAccount only after the
-// whole stream has been read, because truncation is not detected before then.
-func (in *textStream) buildAccount(format string, notes []string, ignored []history.Ignored) Account {
+// Account names the compression, and says whether the compressed data was truncated. Call buildAccount only after the
+// format's reader is done, because it consumes the rest of the stream.
+func (in *textStream) buildAccount(format string, notes []string, ignored []history.Ignored) (Account, error) {
 	a := Account{Format: format, Notes: notes, Ignored: ignored}
 	if in.decompressor == nil {
-		return a
+		return a, nil
 	}
 	a.Compression = in.decompressor.name
+
+	// A reader may stop after its last event, but only the end of the stream shows whether that is whole.
+	if _, err := io.Copy(io.Discard, in); err != nil {
+		return a, err
+	}
 	if in.decompressor.isTruncated {
 		a.Notes = append(a.Notes, fmt.Sprintf("The %s data ends too early: what is missing was left out.",
 			a.Compression))
 		a.Ignored = append(a.Ignored, history.Ignored{
-			What: "the missing end of the " + a.Compression + " data", Count: 1, Decisive: true,
+			What: "the missing end of the " + a.Compression + " data", Count: 1, Decisive: true, IsMissingEnd: true,
 		})
 	}
-	return a
+	return a, nil
 }
 
 // decode reads a history from r, in the format o.Format. If o.Format is empty, decode detects the format from the
@@ -312,13 +328,27 @@ func (t Table) decode(r io.Reader, o Options) (*File, error) {
 		return nil, history.NewLineError(0, "the file is %s, and only the values of %s can be keyed; leave out --keyed",
 			format.Name, textfmt.Enumerate(keyable.names()))
 	}
-	h, err := format.Decode(in.Reader, o)
+	var text io.Reader = in.Reader
+	if format.hasOpenLines && in.decompressor != nil {
+		text = &wholeLineReader{in: in.Reader, source: in.decompressor}
+	}
+	h, err := format.Decode(text, o)
 	if err != nil {
 		return nil, err
 	}
-	account := in.buildAccount(format.Name, h.Notes, h.Ignored)
+	account, err := in.buildAccount(format.Name, h.Notes, h.Ignored)
+	if err != nil {
+		return nil, err
+	}
+	account.isPrefix = account.IsTruncated() && format.isEventLog && o.Order == history.AsIs && isInOrder(h)
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{History: h, Account: account}, nil
+}
+
+// isInOrder reports whether the log from which h was read lists the events of all clients in the order of time.
+func isInOrder(h history.History) bool {
+	isDisorder := func(part history.Ignored) bool { return part.IsDisorder }
+	return !h.Untimed && !h.HasIndexGaps && !slices.ContainsFunc(h.Ignored, isDisorder)
 }
 
 // candidates returns the formats that detection should try. If the user has set Options.Columns, only the
@@ -364,7 +394,10 @@ func (t Table) loadCompact(path string, o Options) *File {
 	if err != nil || len(h.Txns) == 0 {
 		return nil
 	}
-	account := in.buildAccount(format, h.Notes, h.Ignored)
+	account, err := in.buildAccount(format, h.Notes, h.Ignored)
+	if err != nil || account.IsTruncated() { // only the general path can tell whether the rest is a prefix
+		return nil
+	}
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	o.Each, o.Read = nil, nil
 	return &File{Transactions: h, Account: account, reload: func() (*File, error) { return t.LoadOperations(path, o) }}

@@ -73,7 +73,10 @@ func (in *textStream) decodeTransactional(format *Transactional, o Options) (*Fi
 	if err != nil {
 		return nil, err
 	}
-	account := in.buildAccount(format.Name, h.Notes, h.Ignored)
+	account, err := in.buildAccount(format.Name, h.Notes, h.Ignored)
+	if err != nil {
+		return nil, err
+	}
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{Transactions: h, Account: account,
 		reload: func() (*File, error) { return &File{History: h.Recorded()}, nil }}, nil

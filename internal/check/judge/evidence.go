@@ -41,6 +41,7 @@ type Evidence struct {
 	// a restart they excuse no silence.
 	Bursts []history.Span
 
+	isTruncated  bool // see history.Ignored.IsMissingEnd
 	succeeded    int
 	transactions int
 	readsTried   bool
@@ -107,6 +108,14 @@ func (e *Evidence) Add(op *history.Op) {
 	}
 }
 
+// addIgnored allows for the parts of the history's file that were not read.
+func (e *Evidence) addIgnored(parts []history.Ignored) {
+	for _, part := range parts {
+		e.pollsTried = e.pollsTried || part.IsEmptyPoll
+		e.isTruncated = e.isTruncated || part.IsMissingEnd
+	}
+}
+
 func (e *Evidence) trackSet(op *history.Op) {
 	// A read of a set returns its elements as a list. An empty set may also be returned as null.
 	isRead := op.In.F == history.Read && (op.Out.Value == history.Absent || op.Out.Value.IsList())
@@ -163,6 +172,7 @@ func hasRead(transaction history.Value) bool {
 // if those could show a lack of evidence. The caller should then start over with a new Evidence, and pass each
 // operation of the full history to [Evidence.Add].
 func (e *Evidence) AddTransactions(h *txn.History) (complete bool) {
+	e.addIgnored(h.Ignored)
 	e.transactions += len(h.Txns)
 	isRead := func(op txn.Op) bool { return op.Kind() == txn.Read }
 	streak, longest := 0, 0 // of transactions that did not commit
@@ -194,6 +204,9 @@ const setModel = "set"
 // nothing to judge", and the remedy. The reason is "" if the history has enough evidence. The argument is the ID
 // of the model being checked, and may be empty.
 func (e *Evidence) Missing(model string) (reason string, remedy checker.Remedy) {
+	if e.isTruncated {
+		return "the compressed history lacks its end, which may hold a violation; check a whole copy", ""
+	}
 	if reason := e.Unreadable(); reason != "" {
 		return reason, checker.MoreRules
 	}

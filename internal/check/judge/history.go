@@ -8,7 +8,6 @@ package judge
 import (
 	"context"
 	"iter"
-	"slices"
 	"time"
 
 	"senkei/checker"
@@ -49,7 +48,7 @@ type Lookup func(key string) ([]history.Op, error)
 // Hold wraps a history that is already in memory. For a history that is too long for that, use [Spill].
 func Hold(whole history.History) *History {
 	h := &History{History: whole, index: memoryIndex{whole.Groups()}, gone: map[string]bool{}}
-	h.Evidence.pollsTried = slices.ContainsFunc(whole.Ignored, func(part history.Ignored) bool { return part.IsEmptyPoll })
+	h.Evidence.addIgnored(whole.Ignored)
 	for i := range whole.Ops {
 		h.count(&whole.Ops[i])
 	}
@@ -75,6 +74,7 @@ func Spill(read func(put func(*history.Op) error) (history.History, error)) (*Hi
 		return nil, err
 	}
 	h.History, h.Evidence.faults = rest, rest.Faults
+	h.Evidence.addIgnored(rest.Ignored)
 	h.Ops = sortedByID(h.sample.ops)
 	return h, nil
 }

@@ -273,6 +273,10 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	}
 	v = r.doubtIfKeyIgnored(v)
 	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)
+	if p.mayBeExplainedByLostEnd(r.Input, property, v) {
+		v = checker.Verdict{Property: v.Property, Summary: checker.NothingProved, Reason: UnprovedViolation}
+		r.Verdict = v
+	}
 	p.reportRevisions(search, r)
 	p.certify(ctx, r, property, v)
 	if v.Status != checker.Invalid {
@@ -312,7 +316,9 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 	if !r.Ops.InMemory() && !canHold(r.Counts, p.Limits) {
 		return nil
 	}
-	r.Consistency, err = r.WeakerModels(ctx, property, v, p.Limits)
+	if !r.Account.IsTruncated() { // the lost end may violate any model
+		r.Consistency, err = r.WeakerModels(ctx, property, v, p.Limits)
+	}
 	if err != nil || p.Property != nil {
 		return err
 	}

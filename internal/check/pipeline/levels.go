@@ -45,11 +45,15 @@ func (p plan) judgeLevels(ctx context.Context, r *Result) error {
 	if h.Lists {
 		r.Model = "list-append"
 	}
-	if missing != "" && r.Levels.Verdict != checker.Invalid {
-		level := r.Levels.Level
-		r.Levels.Verdict, r.Levels.Strongest = checker.Unknown, nil
-		r.Levels.Levels = []isolation.Answer{{Level: level, Reason: missing}}
-		r.Levels.Decisive = []isolation.Verdict{{Level: level, Reason: missing}}
+	isViolated := r.Levels.Verdict == checker.Invalid
+	switch {
+	case isViolated && r.Account.MayLackEarlierEvents():
+		r.Levels.Weakest, r.Levels.Why, r.Levels.Anomalies = nil, nil, nil
+		leaveUndecided(&r.Levels.Report, UnprovedViolation)
+	case isViolated && r.Account.IsTruncated():
+		doubtSatisfiedLevels(&r.Levels.Report, missing)
+	case !isViolated && missing != "":
+		leaveUndecided(&r.Levels.Report, missing)
 	}
 	p.certify(ctx, r, nil, checker.Verdict{})
 	operation := func(i int32) history.Op { return history.Op{ID: int(i), Client: h.Sessions[h.Txns[i].Session]} }
@@ -65,6 +69,13 @@ func (p plan) judgeLevels(ctx context.Context, r *Result) error {
 	}
 	r.Verdict = r.Levels.Judged(operation)
 	return nil
+}
+
+// leaveUndecided replaces the verdicts of r with Unknown, for the given reason.
+func leaveUndecided(r *isolation.Report, reason string) {
+	r.Verdict, r.Strongest = checker.Unknown, nil
+	r.Levels = []isolation.Answer{{Level: r.Level, Reason: reason}}
+	r.Decisive = []isolation.Verdict{{Level: r.Level, Reason: reason}}
 }
 
 // checkLevels is isolation.Check, but returns soon after ctx ends.

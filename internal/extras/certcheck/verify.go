@@ -83,6 +83,11 @@ func Verify(ctx context.Context, req Request) (Result, error) {
 	} else {
 		err = r.verifyKeys(in, input.Ops, req.Initial)
 	}
+
+	// Only a violation is verified in a truncated history.
+	if r.Status == Verified && input.Account.MayLackEarlierEvents() {
+		r.Status, r.MissingEvidence = Inconclusive, pipeline.UnprovedViolation
+	}
 	return r, err
 }
 
