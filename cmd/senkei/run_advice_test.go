@@ -5,7 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
+
+	"senkei/harness"
 )
 
 var advisedDefaultRun = regexp.MustCompile(`(?m)^Try more: +senkei (run .*--profile=default.*)$`)
@@ -25,5 +28,14 @@ func TestAScheduleWithoutAFailoverLeadsToTheDefaultFaults(t *testing.T) {
 			require.NotNil(t, advice, out)
 			require.Contains(t, requireExit(t, 0, append(strings.Fields(advice[1]), "--dry-run")...), "isolate")
 		})
+	}
+}
+
+func TestTheAdvisedSearchKeepsTheFolderOfResults(t *testing.T) {
+	for runtime, search := range map[string]string{"local": "hunt", "sim": "sim"} {
+		cmd := &cobra.Command{}
+		cmd.Flags().String("results", "", "")
+		require.NoError(t, cmd.Flags().Set("results", "elsewhere"))
+		require.Regexp(t, "^senkei "+search+" .*--results=elsewhere", nextTest(cmd, harness.Test{Runtime: runtime}))
 	}
 }

@@ -116,7 +116,7 @@ func nextTest(cmd *cobra.Command, t harness.Test) string {
 
 	needed := untested.SearchFlags(t.NotTested)
 	if traits.Of(t.Runtime).VirtualClock {
-		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule")
+		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule", "--results")
 		sweep := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).Args(needed...)
 		if cmd.Flags().Changed("schedule") { // it may name any node of this cluster
 			sweep = sweep.Flag("nodes", len(t.Nodes))
@@ -124,7 +124,7 @@ func nextTest(cmd *cobra.Command, t harness.Test) string {
 		return sweep.String() + "  # a hundred seeds"
 	}
 
-	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk")...).Args(needed...)
+	hunt := cli.StoreCommandLine(cmd, "hunt").Args(cli.GivenFlags(cmd, "--skip", "--disk", "--results")...).Args(needed...)
 	if cmd.Flags().Changed("runtime") {
 		hunt = hunt.Flag("runtime", t.Runtime)
 	}
