@@ -164,6 +164,8 @@ var fieldCorrections = synonyms{
 	{"a flap is up as long as down: write `period: 300ms`, or `fault: partition` with `for` and `every`",
 		"flap/up flap/down"},
 	{"write `fault: loss` to drop some packets", "partition/percent partition/loss"},
+	{"a partition drops packets silently: write `fault: reset` to reject connections, or leave the field out",
+		"partition/partition-behavior"},
 	{"write `fault: reorder` to delay some packets", "delay/percent"},
 	{"a step always happens: write `every: 2s-6s` for random times, or `targets: 40%` for a share of the nodes", "percent"},
 	{"write a range for random times, such as `every: 2s-4s` or `for: 200ms-900ms`", "jitter min max"},
