@@ -3,6 +3,8 @@ package harness
 import (
 	"context"
 	"errors"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -61,4 +63,20 @@ func TestALackOfFilesEndsTheRunWithoutBlamingTheStore(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "unknown", r.Verdict)
 	require.Contains(t, r.Reason, "ulimit -n")
+}
+
+// The test must not run in parallel, because a dropped connection concerns all runs of the process.
+func TestARunSaysThatItsProxiesClosedConnections(t *testing.T) {
+	f, w := newFake(), workloads.Register()
+	test := Test{Name: "idle", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 50, Time: Duration(3 * time.Second)}
+	dir, err := NewDir(t.TempDir(), test.Name, time.Now())
+	require.NoError(t, err)
+
+	drop := sync.OnceFunc(openfiles.NoteDropped)
+	require.NoError(t, Run(t.Context(), test, Parts{Runtime: f, Workload: w, Progress: func(Snapshot) { drop() }}, dir))
+
+	r, err := Judge(t.Context(), dir, w, RunProperties(), checker.Limits{})
+	require.NoError(t, err)
+	require.Equal(t, "valid", r.Verdict)
+	require.Contains(t, strings.Join(r.Notes, "\n"), "Senkei closed 1 idle connection ")
 }

@@ -33,7 +33,7 @@ func TestAScheduleWithoutAFailoverLeadsToTheDefaultFaults(t *testing.T) {
 
 func TestTheAdvisedSearchKeepsTheFolderOfResults(t *testing.T) {
 	for runtime, search := range map[string]string{"local": "hunt", "sim": "sim"} {
-		cmd := &cobra.Command{}
+		cmd := &cobra.Command{Use: "senkei"}
 		cmd.Flags().String("results", "", "")
 		require.NoError(t, cmd.Flags().Set("results", "elsewhere"))
 		require.Regexp(t, "^senkei "+search+" .*--results=elsewhere", nextTest(cmd, harness.Test{Runtime: runtime}))
