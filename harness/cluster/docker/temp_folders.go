@@ -97,7 +97,7 @@ func isScratchFolder(path, descriptionFolder string) bool {
 
 // copyScratchFolders copies the temporary folders that p names into its container, which must not have started.
 func (c *Cluster) copyScratchFolders(ctx context.Context, p cluster.Process, container string) error {
-	if p.Binary == "" {
+	if p.Binary == "" || c.sandbox.view == nil { // the node sees no files of this machine
 		return nil
 	}
 
@@ -146,7 +146,7 @@ func (s *sandbox) shownPaths() []string {
 // is empty if the folder is missing, must stay hidden or is too large.
 func (s *sandbox) scratchEntries(folder string) (entries []scratchEntry) {
 	root, err := filepath.EvalSymlinks(folder)
-	if err != nil || s.view == nil || s.view.isTooWide(root) || checkout.IsWithin(root, containerFolders...) || !isCopyable(root) {
+	if err != nil || s.view.isTooWide(root) || checkout.IsWithin(root, containerFolders...) || !isCopyable(root) {
 		return nil
 	}
 
