@@ -5,10 +5,9 @@ import (
 	"senkei/internal/harness/rundir"
 )
 
-// WriteDiagnosis masks the secrets in the result of "senkei why", and stores it with the run. The reports show it once
-// the run has been judged again.
-func (d Dir) WriteDiagnosis(why *diagnosis.Diagnosis) error {
-	mask := d.files().LiveMasker()
+// WriteDiagnosis passes the texts in the result of "senkei why" through mask, and stores it with the run. The reports show
+// it once the run has been judged again.
+func (d Dir) WriteDiagnosis(why *diagnosis.Diagnosis, mask func(string) string) error {
 	for i, sentence := range why.Summary {
 		why.Summary[i] = mask(sentence)
 	}

@@ -13,7 +13,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
 	"senkei/history"
-	"senkei/internal/base/redact"
 	"senkei/internal/check/facts"
 	"senkei/internal/check/judge"
 	"senkei/internal/check/nodedata"
@@ -62,7 +61,7 @@ func (r *run) saveData() {
 	source, err := cluster.As[nodedata.Source](r.cluster)
 	isAbandoned := r.outcome.Interrupted && !r.violatedWithSpace // it may never be judged
 	if err == nil && r.outcome.FullDisk == "" && !isAbandoned {
-		withheld := nodedata.NewWithheld(redact.FromEnvironment(t.Secrets), t.System, r.outcome.GivenFiles)
+		withheld := nodedata.NewWithheld(r.secrets, t.System, r.outcome.GivenFiles)
 		nodedata.Save(string(r.dir), source, t.Nodes, withheld)
 	}
 }

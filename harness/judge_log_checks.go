@@ -12,6 +12,7 @@ import (
 	"senkei/internal/harness/assertions"
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/stacktrace"
+	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 
@@ -53,7 +54,7 @@ func collectAssertions(
 	if err != nil || !t.Logs.Assertions {
 		return c, func() error { return nil }, nil
 	}
-	collector, err := assertions.Start(ctx, c, source, dir.files(), t.traits().External)
+	collector, err := assertions.Start(ctx, c, source, dir.files(), traits.SecretsOf(sys).Text, t.traits().External)
 	if err != nil {
 		return nil, nil, errors.Join(err, c.Close())
 	}

@@ -8,15 +8,15 @@ import (
 )
 
 // savePowerCuts writes power-cuts.jsonl, if a node lost power.
-func savePowerCuts(c cluster.Cluster, dir Dir) error {
+func (r *run) savePowerCuts() error {
 	var cuts []diskloss.Cut
-	if reporter, err := cluster.As[traits.PowerCutReporter](c); err == nil {
+	if reporter, err := cluster.As[traits.PowerCutReporter](r.cluster); err == nil {
 		cuts = reporter.PowerCuts()
 	}
 	if len(cuts) == 0 {
 		return nil
 	}
-	mask := dir.files().LiveMasker()
+	mask := r.secrets.Text
 	for i, cut := range cuts {
 		cuts[i].Point = mask(cut.Point)
 		for j, loss := range cut.Losses {
@@ -26,7 +26,7 @@ func savePowerCuts(c cluster.Cluster, dir Dir) error {
 			cut.Losses[j].OvertakenBy = mask(loss.OvertakenBy)
 		}
 	}
-	return rundir.WriteLines(dir.files().PowerCuts(), cuts)
+	return rundir.WriteLines(r.dir.files().PowerCuts(), cuts)
 }
 
 // PowerCuts returns what each power cut took from each node, by time and node. That includes the crash points that cut

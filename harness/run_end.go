@@ -87,7 +87,7 @@ func (r *run) finish(p Parts) {
 		r.outcome.Compactions = r.injector.Requests(compactRequest)
 	}
 	r.checkFreeSpace()
-	logErr := errors.Join(collectLogs(c, dir), savePowerCuts(c, dir))
+	logErr := errors.Join(r.collectLogs(dir), r.savePowerCuts())
 	r.saveData()
 	r.outcome.HeldStarts = heldStarts(c)
 	r.outcome.PeerListsDiffer = peerListsDiffer(c)
@@ -170,9 +170,10 @@ func (r *run) releaseCluster(c cluster.Cluster) error {
 	return err
 }
 
-// collectLogs copies the logs that the runtime has not already written to the run directory. It must
-// be called before the nodes are removed.
-func collectLogs(c cluster.Cluster, dir Dir) error {
+// collectLogs copies the logs that the runtime has not already written to the run directory, and masks their
+// secrets. It must be called before the nodes are removed.
+func (r *run) collectLogs(dir Dir) error {
+	c := r.cluster
 	logger, err := cluster.As[cluster.Logger](c)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
@@ -185,7 +186,11 @@ func collectLogs(c cluster.Cluster, dir Dir) error {
 		if _, err := os.Stat(path); err == nil {
 			continue
 		}
-		if err := WriteFile(path, func(w io.Writer) error { return logger.Log(ctx, n, w) }); err != nil {
+		err := WriteFile(path, func(w io.Writer) error {
+			masked := r.secrets.NewLogWriter(w)
+			return errors.Join(logger.Log(ctx, n, masked), masked.Flush())
+		})
+		if err != nil {
 			return err
 		}
 	}

@@ -134,7 +134,7 @@ func (p *progress) runtimeLogsShowCrash() bool {
 	}
 	defer os.RemoveAll(temp)
 	copied := Dir(temp)
-	if err := cmp.Or(os.Mkdir(copied.NodeLogs(), 0o755), collectLogs(p.run.cluster, copied)); err != nil {
+	if err := cmp.Or(os.Mkdir(copied.NodeLogs(), 0o755), p.run.collectLogs(copied)); err != nil {
 		return false
 	}
 	return p.logsShowCrash(copied, map[history.NodeID]int64{})

@@ -166,7 +166,8 @@ type Test struct {
 	Set []string `json:"set,omitempty" part:"setting"`
 	// Chosen lists the settings that the seed moved away from their defaults, each as a flag such as "--reads=0.9".
 	Chosen []string `json:"chosen,omitempty" part:"setting"`
-	// Secrets names the environment variables whose values are masked wherever the nodes' logs are quoted.
+	// Secrets names the environment variables whose values are masked wherever the nodes' logs are quoted. It is set only
+	// in stored runs whose logs were saved without masking.
 	Secrets []string `json:"secrets,omitempty" part:"derived"`
 	// Compose lists the Docker Compose files whose services are the nodes. Senkei guesses how to use those
 	// services, and the next three fields override its guesses. ComposeNodes names the services that are

@@ -61,7 +61,7 @@ func echoingStore(t *testing.T) http.Handler {
 	})
 }
 
-func TestEchoedSecretsAndForgedLinesStayInTheNodesLog(t *testing.T) {
+func TestEchoedSecretsAreMaskedAndForgedLinesStayInTheNodesLog(t *testing.T) {
 	testlevel.Slow(t, testlevel.Cluster)
 	t.Setenv("STORE_TOKEN", echoedSecret)
 	t.Setenv("ECHOES", echoes())
@@ -149,10 +149,10 @@ objects:
 	}
 }
 
-// requireNoSecretInFiles searches all files below folder but logs. It returns their text.
+// requireNoSecretInFiles searches all files below folder but the store's own log. It returns their text.
 func requireNoSecretInFiles(t *testing.T, folder string) (all string) {
 	require.NoError(t, filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() || entry.Name() != "clients.log" && filepath.Ext(path) == ".log" {
+		if err != nil || !entry.Type().IsRegular() || entry.Name() == "a.log" {
 			return err
 		}
 		text, err := os.ReadFile(path)

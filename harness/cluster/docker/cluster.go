@@ -20,6 +20,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/redact"
 	"senkei/internal/harness/compose/services"
+	"senkei/internal/harness/traits"
 )
 
 // removeTimeout limits how long it may take to remove all of a run's containers, volumes and networks.
@@ -93,8 +94,7 @@ func newCluster(
 	if composed, err := cluster.SystemAs[services.Composed](sys); err == nil {
 		c.adoptServices(composed.Services())
 	}
-	source, _ := cluster.SystemAs[redact.Source](sys) // nil if it has no secrets
-	c.secrets = redact.Of(source)
+	c.secrets = traits.SecretsOf(sys)
 	c.agentPort = chooseAgentPort(c.nodesAndHelpers())
 	c.Clocks = live.NewClocks(c.processes)
 	return c

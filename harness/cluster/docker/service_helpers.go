@@ -63,7 +63,10 @@ func (c *Cluster) releaseHelpers(ctx context.Context) error {
 		path := rundir.Dir(c.runDir).NodeLog(h.id)
 		err := os.MkdirAll(filepath.Dir(path), 0o755)
 		if err == nil {
-			err = output.WriteFile(path, func(w io.Writer) error { return c.logs(ctx, h.programs[0], w) })
+			err = output.WriteFile(path, func(w io.Writer) error {
+				masked := c.secrets.NewLogWriter(w)
+				return errors.Join(c.logs(ctx, h.programs[0], masked), masked.Flush())
+			})
 		}
 		failed = append(failed, err)
 	}

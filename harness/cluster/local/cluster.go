@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/check/nodedata"
 	"senkei/internal/harness/loopback"
 )
@@ -35,6 +36,9 @@ type Cluster struct {
 	proxies  []*proxy
 	watches  []*addressWatch // one for each node that listens on its own entry
 
+	secrets   *redact.Redactor
+	logCopies []*logCopy // one for each program, if there are secrets
+
 	stopTrimming func() // see trimLogs; nil until the nodes are prepared
 
 	closeOnce sync.Once
@@ -54,15 +58,6 @@ func (c *Cluster) CopyData(ctx context.Context, id history.NodeID, to *nodedata.
 		return to.AddDir(ctx, disk.Backing())
 	}
 	return to.AddDir(ctx, c.dataDir(id))
-}
-
-// logPath returns the path of a program's log file.
-func (c *Cluster) logPath(id history.NodeID, program string) string {
-	name := string(id)
-	if program != "" {
-		name += "-" + program
-	}
-	return filepath.Join(c.logs, name+".log")
 }
 
 // Nodes returns the nodes in the order in which Start was given them.
@@ -86,7 +81,7 @@ func (c *Cluster) Close() error {
 func (c *Cluster) Detach() (map[history.NodeID]string, error) {
 	c.closeOnce.Do(func() {
 		c.releaseResources()
-		c.closeErr = errors.Join(c.crashErrors(), c.dir.Keep())
+		c.closeErr = errors.Join(c.closeLogCopies(), c.crashErrors(), c.dir.Keep())
 	})
 	return c.ClientAddresses(), c.closeErr
 }
@@ -114,7 +109,7 @@ func (c *Cluster) remove() error {
 		return n.killRemaining(context.Background())
 	})
 	c.releaseResources()
-	err = errors.Join(err, c.disks.Close())
+	err = errors.Join(err, c.closeLogCopies(), c.disks.Close())
 	if c.dir.Path != "" {
 		err = errors.Join(err, c.dir.Remove())
 	}

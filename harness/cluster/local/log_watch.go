@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"io"
+	"math"
 	"os"
 	"regexp"
 	"time"
@@ -37,7 +38,13 @@ type fileTail struct {
 	offset int64
 }
 
-func (t *fileTail) copyNew(_ context.Context, w io.Writer) error {
+// wholeFile is an offset beyond the end of any file.
+const wholeFile = math.MaxInt64
+
+func (t *fileTail) copyNew(_ context.Context, w io.Writer) error { return t.copyUpTo(w, wholeFile) }
+
+// copyUpTo writes to w what the file has gained before the offset end.
+func (t *fileTail) copyUpTo(w io.Writer, end int64) error {
 	info, err := os.Stat(t.path)
 	if err != nil || info.Size() == t.offset {
 		return err
@@ -56,7 +63,7 @@ func (t *fileTail) copyNew(_ context.Context, w io.Writer) error {
 	}
 	defer file.Close()
 
-	copied, err := io.Copy(w, io.NewSectionReader(file, t.offset, info.Size()-t.offset))
+	copied, err := io.Copy(w, io.NewSectionReader(file, t.offset, min(info.Size(), end)-t.offset))
 	t.offset += copied
 	return err
 }

@@ -81,16 +81,16 @@ func (d *Description) protoFiles() []string {
 // Beside returns the contents of a file that the store's YAML file depends on, so that a copy can be saved with
 // a run's results. name is one of the relative paths that [Description.Needs] returns.
 //
-// It returns an error if other users may not read the file, or if it holds a private key or a secret, since those must
-// not be saved.
+// It returns an error if other users may not read the file, or if it holds a private key, since those must not be
+// saved. The caller must mask the description's secrets.
 func (d *Description) Beside(name string) ([]byte, error) {
 	if checkout.IsPrivate(d.path(name), ".") {
 		return nil, fmt.Errorf("other users may not read %s", name)
 	}
 
 	text, err := os.ReadFile(d.path(name))
-	if bytes.Contains(text, []byte("PRIVATE KEY-----")) || d.redact(string(text)) != string(text) {
-		return nil, fmt.Errorf("%s holds a secret", name)
+	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
+		return nil, fmt.Errorf("%s holds a private key", name)
 	}
 	return text, err
 }

@@ -45,6 +45,7 @@ type Description struct {
 	folder    string            // directory of the file; relative paths start here
 	source    string            // see Origin.Source
 	overrides map[string]string // see Origin.Set
+	isKnown   bool              // it is built in
 
 	secrets secrets
 	// ignoredSettings has a warning for each variable or choice that has no effect.

@@ -3,6 +3,7 @@ package declared
 import (
 	"embed"
 	"fmt"
+	"maps"
 	"path"
 	"strings"
 	"sync"
@@ -47,7 +48,8 @@ func ReadKnown(name string, set map[string]string) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readSource(text, name, ".", set)
+	d := &Description{folder: ".", source: name, overrides: maps.Clone(set), isKnown: true}
+	return d.read(text, name, set)
 }
 
 // Source returns the YAML text of a built-in description.

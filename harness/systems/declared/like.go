@@ -95,10 +95,16 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 	if err := vars.override(set); err != nil {
 		return err
 	}
-	if err := d.secrets.resolve(vars, body, baseBody); err != nil {
+	if err := d.secrets.resolve(vars); err != nil {
 		return err
 	}
+	d.findCredentials(body, baseBody, vars, own)
+
+	// A run stores the values that its seed has chosen.
 	fixed := fixedVariables(body, baseBody)
+	for _, name := range d.secrets.variables {
+		fixed[name] = "a credential"
+	}
 	used := usedVariables(body) // decoding replaces them
 	if err := decodeTree(body, vars, d); err != nil {
 		return err

@@ -49,22 +49,21 @@ func computesNumbers(o history.Object) bool {
 // valueMasker masks secrets in values. All clients of a system share one.
 type valueMasker struct {
 	mu       sync.Mutex
-	secrets  map[string]string // by name; those that no client has sent as data
+	secrets  redact.Set        // those that no client has sent as data
+	public   []string          // see [redact.New]
 	redactor *redact.Redactor  // for secrets
 	aliases  map[string]string // the replacement of each text that held a secret
 	uses     map[string]int    // how many different texts gave each masked text
 }
 
-func newValueMasker(secrets map[string]string) *valueMasker {
-	secrets = maps.Clone(secrets)
-	// So short a secret could be part of a value's structure, such as the name of an account.
-	maps.DeleteFunc(secrets, func(_, secret string) bool { return len(strings.TrimSpace(secret)) < redact.MinFragment })
+func newValueMasker(s secrets) *valueMasker {
 	return &valueMasker{
-		secrets: secrets, redactor: redact.New(secrets), aliases: map[string]string{}, uses: map[string]int{},
+		secrets: maps.Clone(s.values), public: s.public, redactor: s.Redactor,
+		aliases: map[string]string{}, uses: map[string]int{},
 	}
 }
 
-// exempt stops masking the secrets that occur in data that a client is about to send, such as the password 1234 among
+// exempt stops masking the secrets that occur in data that a client is about to send, such as the password 123456 among
 // the numbers that a workload writes. The history holds that data anyway.
 func (m *valueMasker) exempt(data string) {
 	m.mu.Lock()
@@ -73,9 +72,9 @@ func (m *valueMasker) exempt(data string) {
 		return
 	}
 	maps.DeleteFunc(m.secrets, func(name, secret string) bool {
-		return redact.New(map[string]string{name: secret}).Text(data) != data
+		return redact.New(redact.Set{name: secret}, m.public...).Text(data) != data
 	})
-	m.redactor = redact.New(m.secrets)
+	m.redactor = redact.New(m.secrets, m.public...)
 }
 
 // jsonScalar matches a string or a number.

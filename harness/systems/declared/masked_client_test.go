@@ -6,10 +6,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history"
+	"senkei/internal/base/redact"
 )
 
+func valueMaskerOf(values redact.Set) *valueMasker {
+	return newValueMasker(secrets{Redactor: redact.New(values), values: values})
+}
+
 func TestMaskingKeepsDifferentValuesDifferent(t *testing.T) {
-	m := newValueMasker(map[string]string{"KEY": "a/b/c"})
+	m := valueMaskerOf(redact.Set{"KEY": "a/b/c"})
 	plain, escaped := m.mask(`["a/b/c",1]`, true), m.mask(`["a%2Fb%2Fc",1]`, true)
 	require.Equal(t, history.Value(`["$KEY",1]`), plain)
 	require.Equal(t, history.Value(`["$KEY (variant 2)",1]`), escaped)
@@ -18,11 +23,11 @@ func TestMaskingKeepsDifferentValuesDifferent(t *testing.T) {
 }
 
 func TestMaskingSparesWhatACorrectStoreReturns(t *testing.T) {
-	m := newValueMasker(map[string]string{"PIN": "1234", "SHORT": "7", "KEY": "sesame"})
-	require.Equal(t, history.Value(`"$PIN"`), m.mask("1234", true))
-	require.Equal(t, history.Value("1234"), m.mask("1234", false), "a counter's sum")
+	m := valueMaskerOf(redact.Set{"PIN": "123456", "SHORT": "7", "KEY": "sesame"})
+	require.Equal(t, history.Value(`"$PIN"`), m.mask("123456", true))
+	require.Equal(t, history.Value("123456"), m.mask("123456", false), "a counter's sum")
 	require.Equal(t, history.Value(`{"7":7}`), m.mask(`{"7":7}`, true))
 
-	m.exempt("k1\n1234")
-	require.Equal(t, history.Value(`[1234,"$KEY"]`), m.mask(`[1234,"sesame"]`, true))
+	m.exempt("k1\n123456")
+	require.Equal(t, history.Value(`[123456,"$KEY"]`), m.mask(`[123456,"sesame"]`, true))
 }

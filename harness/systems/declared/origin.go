@@ -32,14 +32,3 @@ func OriginOf(sys cluster.System) Origin {
 	}
 	return origin
 }
-
-// readSource is like [ReadWith], for a text that can be found again under the name source.
-func readSource(text []byte, source, folder string, set map[string]string) (*Description, error) {
-	d, err := ReadWith(text, source, folder, set)
-	if err != nil {
-		return nil, err
-	}
-	d.source = source
-	d.overrides = maps.Clone(set)
-	return d, nil
-}

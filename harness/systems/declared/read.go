@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -44,7 +45,8 @@ func ReadFileWith(path string, set map[string]string) (*Description, error) {
 	if err != nil {
 		return nil, err
 	}
-	return readSource(text, path, folder, set)
+	d := &Description{folder: folder, source: path, overrides: maps.Clone(set)}
+	return d.read(text, path, set)
 }
 
 // Read parses and validates the YAML text that describes a store to Senkei. name is the file name for error
@@ -57,6 +59,11 @@ func Read(text []byte, name, folder string) (*Description, error) {
 // ReadWith is like Read, but takes a map that overrides the default values of the description's variables.
 func ReadWith(text []byte, name, folder string, set map[string]string) (*Description, error) {
 	d := &Description{folder: folder}
+	return d.read(text, name, set)
+}
+
+// read is [ReadWith] for a description of which only the origin is set. It returns d, or nil and an error.
+func (d *Description) read(text []byte, name string, set map[string]string) (*Description, error) {
 	body, err := parseTree(text)
 	if err == nil {
 		err = decodeWithBase(body, set, d)
@@ -66,6 +73,10 @@ func ReadWith(text []byte, name, folder string, set map[string]string) (*Descrip
 	}
 	if err == nil {
 		err = d.validate()
+	}
+	if err == nil {
+		d.secrets.findCredentialsInComments(string(text))
+		err = d.settleSecrets()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s%w", name, d.redactError(formatWithPosition(err)))

@@ -148,7 +148,7 @@ func (r *Role) inherit(s *secrets) error {
 			return v.Name.errorf("like: %s: %v", r.Like, err)
 		}
 	}
-	if err := s.resolve(vars, body); err != nil {
+	if err := s.resolve(vars); err != nil {
 		return r.Like.errorf("like: %s%v", r.Like, formatWithPosition(err))
 	}
 	base, err := decodeKnown(r.Like, body, vars)

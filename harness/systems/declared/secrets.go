@@ -8,16 +8,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/goccy/go-yaml/ast"
+	"sync"
+	"unicode"
 
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 )
 
-// This file handles secrets, such as passwords. A store's YAML file can take a variable's value from the
-// environment, and every such value is treated as a secret. A secret must never appear in Senkei's output or in
-// the files that a run saves.
+// This file handles secrets, which must never appear in Senkei's output or in the files that a run saves. A secret is a
+// value that a variable takes from the environment, or a credential that credentials.go finds.
 
 // secretPrefix marks a value that is to be read from the environment. For example, "env:PGPASSWORD" stands for
 // the value of $PGPASSWORD.
@@ -27,53 +26,142 @@ const secretPrefix = "env:"
 // the environment variable optional.
 var secretReference = regexp.MustCompile(`^` + secretPrefix + `([A-Za-z_][A-Za-z0-9_]*)(\??)$`)
 
-// fieldsForSecrets lists the top-level fields of a description that may use a secret. A run saves the values
-// of the other fields without masking them, so a secret there would leak.
-var fieldsForSecrets = []string{
-	"clients", "form", "leader", "maintenance", "objects", "processes", "program", "ready", "replicas", "roles", "workload",
-}
-
-// secrets holds the values, such as passwords, that a store's YAML file takes from environment variables.
+// secrets holds the secrets of a description.
 //
-// The embedded Redactor masks these values. It is applied to all text that leaves the package, including errors,
-// traces and the output of client programs.
+// The embedded Redactor masks them. It is applied to all text that leaves the package, including errors, traces and the
+// output of client programs.
 type secrets struct {
 	*redact.Redactor
-	values  map[string]string // secret values, keyed by the name of the environment variable
-	missing []error           // one for each required environment variable that is empty
+	values    redact.Set
+	public    []string // see [redact.New]
+	sources   []string // the environment variables to which variables refer
+	variables []string // the variables that hold a secret
+	missing   []error  // one for each required environment variable that is empty
 }
 
 // resolve replaces each value of the form env:NAME in vars with the value of that environment variable, and
-// remembers the value as a secret.
-//
-// It also checks that the parsed YAML files in trees do not leak these secrets, by using one in a field that
-// is saved without masking. Nil trees are ignored.
-func (s *secrets) resolve(vars variables, trees ...ast.Node) error {
+// remembers the value as a secret. It also remembers the credentials in the other variables.
+func (s *secrets) resolve(vars variables) error {
 	if s.values == nil {
-		s.values = map[string]string{}
+		s.values = redact.Set{}
 	}
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
-		if !strings.HasPrefix(vars[name], secretPrefix) {
-			continue
-		}
-		m := secretReference.FindStringSubmatch(vars[name])
-		if m == nil {
-			return fmt.Errorf("%s: after %s, write the name of an environment variable, without $", name, secretPrefix)
-		}
-		for _, tree := range trees {
-			if err := checkSecretUses(name, tree); err != nil {
+		if strings.HasPrefix(vars[name], secretPrefix) {
+			value, err := s.readEnvironment(name, vars[name])
+			if err != nil {
 				return err
 			}
+			vars[name] = value
 		}
-		source, optional := m[1], m[2] != ""
-		s.values[source] = os.Getenv(source)
-		vars[name] = s.values[source]
-		if vars[name] == "" && !optional {
-			s.missing = append(s.missing,
-				fmt.Errorf("%s comes from the environment variable %s, which is not set", name, source))
+
+		// A value may also hold a credential among other things, as a URL does.
+		for _, setting := range append(redact.Scan(vars[name]), redact.Setting{Name: name, Value: vars[name]}) {
+			s.addFromVariable(name, setting)
 		}
 	}
-	s.Redactor = redact.New(s.values)
+	s.update()
+	return nil
+}
+
+// readEnvironment returns the secret to which the value of the named variable refers.
+func (s *secrets) readEnvironment(name, reference string) (string, error) {
+	m := secretReference.FindStringSubmatch(reference)
+	if m == nil {
+		return "", fmt.Errorf("%s: after %s, write the name of an environment variable, without $", name, secretPrefix)
+	}
+
+	source, optional := m[1], m[2] != ""
+	value := os.Getenv(source)
+	s.sources = append(s.sources, source)
+	s.values[strings.TrimPrefix(source, exportPrefix)] = value
+	switch {
+	case value != "" || optional:
+	case strings.HasPrefix(source, exportPrefix):
+		s.missing = append(s.missing, fmt.Errorf("%s is a secret, which no run stores: pass --set %[1]s=VALUE again, or "+
+			"set the environment variable %s", name, source))
+	default:
+		s.missing = append(s.missing, fmt.Errorf("%s comes from the environment variable %s, which is not set", name, source))
+	}
+	return value, nil
+}
+
+// addFromVariable adds a setting that the named variable supplies, if that is a credential.
+func (s *secrets) addFromVariable(name string, setting redact.Setting) {
+	if redact.IsCredential(setting.Name, setting.Value) {
+		s.values.Add(setting)
+		s.variables = append(s.variables, name)
+	}
+}
+
+// update makes the Redactor mask the present values.
+func (s *secrets) update() { s.Redactor = redact.New(s.values, s.public...) }
+
+// settleSecrets completes the secrets once d has been decoded, and keeps them out of the fields that a run stores.
+func (d *Description) settleSecrets() error {
+	patterns := slices.Concat(d.Logs.Fail, d.Logs.Allow)
+
+	// A password may equal a name, as "postgres" often does, or a word of a sentence.
+	s := &d.secrets
+	s.public = append(d.Programs(), d.System.text, d.Clients.User.text, d.Clients.Database.text, d.folder, d.source)
+	sentences := d.About.text + " " + d.Promise.Note.text
+	for _, p := range patterns {
+		sentences += " " + p.String()
+	}
+	s.public = append(s.public, strings.FieldsFunc(sentences, func(r rune) bool { return !unicode.IsLetter(r) })...)
+	s.update()
+
+	if d.hasCommands() {
+		s.addInheritedCredentials()
+	}
+	d.About.text, d.Promise.Note.text = d.redact(d.About.text), d.redact(d.Promise.Note.text)
+
+	// The logs are searched after they have been masked, so such a pattern would never match.
+	for _, p := range patterns {
+		if text := p.String(); d.redact(text) != text || text != "" && slices.Contains(slices.Collect(maps.Values(s.values)), text) {
+			return p.errorf("this pattern holds a secret, which the logs of a run do not: match the words around it")
+		}
+	}
+	return nil
+}
+
+// AddSecrets adds the credentials among settings that the store gets from elsewhere, such as a compose file. It must be
+// called before d is used.
+func (d *Description) AddSecrets(settings []redact.Setting) {
+	d.secrets.values.Add(settings...)
+	d.secrets.update()
+}
+
+// exportPrefix begins the names of the environment variables that [Description.ExportSecrets] sets.
+const exportPrefix = "SENKEI_SET_"
+
+// exportMu makes the choice of such a name atomic, for Go tests that run in parallel.
+var exportMu sync.Mutex
+
+// ExportSecrets moves the credentials among the given overrides, each NAME=VALUE, into this process's environment. It
+// rewrites those elements to NAME=env:VARIABLE. The overrides then give the same description, also to child processes,
+// and may be stored and printed.
+func (d *Description) ExportSecrets(overrides []string) error {
+	exportMu.Lock()
+	defer exportMu.Unlock()
+
+	for i, override := range overrides {
+		name, value, _ := strings.Cut(override, "=")
+		isSecret := slices.Contains(d.secrets.variables, name) || redact.IsCredential(name, value)
+		if !isSecret || value == "" || strings.HasPrefix(value, secretPrefix) {
+			continue
+		}
+
+		// Another run of this process may still need its own value.
+		preferred := exportPrefix + strings.ToUpper(name)
+		source := preferred
+		for n := 2; os.Getenv(source) != "" && os.Getenv(source) != value; n++ {
+			source = fmt.Sprintf("%s_%d", preferred, n)
+		}
+		if err := os.Setenv(source, value); err != nil {
+			return fmt.Errorf("keep the value of %s: %w", name, err)
+		}
+		overrides[i] = name + "=" + secretPrefix + source
+	}
 	return nil
 }
 
@@ -87,20 +175,6 @@ func (vars variables) makeSecretsOptional() {
 	}
 }
 
-// checkSecretUses returns an error if the named variable is used in a top-level field that is not listed in
-// fieldsForSecrets.
-func checkSecretUses(name string, body ast.Node) error {
-	use := regexp.MustCompile(`\.Vars\.` + name + `\b`)
-	for _, row := range rowsOf(body) {
-		field, _ := scalar(row.Key)
-		if !slices.Contains(fieldsForSecrets, field) && use.MatchString(row.Value.String()) {
-			return positionOf(row.Key).errorf("%s is stored with each run, so it cannot use %s, which is a secret "+
-				"from the environment", field, name)
-		}
-	}
-	return nil
-}
-
 // CheckSecrets returns an error if the store's YAML file needs an environment variable, such as a password, that
 // is not set. The [Read] function skips this check, so that a user can inspect the file without having the
 // secrets.
@@ -109,8 +183,16 @@ func (d *Description) CheckSecrets() error { return errors.Join(d.secrets.missin
 // Redact masks the description's secrets in a text, such as the output of a fault's command.
 func (s *System) Redact(text string) string { return s.d.redact(text) }
 
-// SecretSources returns the names of the environment variables that hold the description's secrets.
-func (s *System) SecretSources() []string { return slices.Sorted(maps.Keys(s.d.secrets.values)) }
+// Secrets returns the Redactor for the description's secrets, or nil if it has none.
+func (d *Description) Secrets() *redact.Redactor { return d.secrets.Redactor }
+
+// Secrets implements [redact.Source].
+func (s *System) Secrets() *redact.Redactor { return s.d.Secrets() }
+
+// SecretSources implements [redact.Source].
+func (s *System) SecretSources() []string {
+	return slices.Compact(slices.Sorted(slices.Values(s.d.secrets.sources)))
+}
 
 // redact masks the secrets in a message.
 func (d *Description) redact(text string) string { return d.secrets.Text(text) }

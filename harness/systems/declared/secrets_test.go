@@ -94,7 +94,7 @@ func TestMistakesWithSecrets(t *testing.T) {
 
 	t.Setenv("TEST_TOKEN", "hunter2")
 	for text, want := range map[string]string{
-		secretDescription + `about: "{{.Vars.token}}"`:                             "about is stored with each run",
+		secretDescription + `logs: {fail: ["bad {{.Vars.token}}"]}`:                "this pattern holds a secret",
 		secretDescription + `form: [{http: "{{.Vars.token}}"}]`:                    `"$TEST_TOKEN" is not a request`,
 		strings.Replace(secretDescription, "env:TEST_TOKEN", "env:$TEST_TOKEN", 1): "without $",
 	} {

@@ -77,7 +77,7 @@ func New(d *Description, o Options) cluster.System {
 			nodes:    map[history.NodeID]*nodePrograms{},
 		},
 		watches:   watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
-		values:    newValueMasker(d.secrets.values),
+		values:    newValueMasker(d.secrets),
 		registers: newRegisterTracker(d),
 		stderr:    stderrLog{path: o.Said, remaining: maxStderrBytes},
 		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact, Logs: d.Logs.checks()},

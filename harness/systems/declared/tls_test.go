@@ -94,7 +94,7 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 	d, err := Read([]byte(tinyDescription), "tiny.yaml", folder)
 	require.NoError(t, err)
 	_, err = d.Beside("key.pem")
-	require.ErrorContains(t, err, "holds a secret")
+	require.ErrorContains(t, err, "holds a private key")
 	_, err = d.Beside("cert.pem")
 	require.NoError(t, err)
 }

@@ -18,7 +18,9 @@ import (
 type form struct {
 	characters [][]string // the possible spellings of each character
 	mask       string
-	anchor     []byte // see anchorOf
+	anchor     []byte    // see anchorOf
+	starts     [256]bool // the bytes, in lower case, with which it can begin
+	needsLabel bool      // it is masked only where [isLabelled] holds
 }
 
 // anchorOf returns the longest run of ASCII letters and digits in text, in lower case.

@@ -1,4 +1,6 @@
-// Package redact masks secrets in text that comes from a store: its answers, its errors and its logs.
+// Package redact keeps credentials out of a run's files. [Scan] and [IsCredential] find them among the run's settings, a
+// [Set] collects them, and a [Redactor] masks them in the text that the run records: its inputs, and the store's answers,
+// errors and logs.
 //
 // Text is masked where it enters a run, before it is recorded, shortened or formatted. Masking finished output instead
 // would also damage Senkei's own text. With the password "postgres", the recorded name of the system and the command
@@ -17,14 +19,13 @@ import (
 // MinFragment is the number of characters below which a partial match of a secret is not masked, because so short a
 // match would also occur in unrelated text. For example, with the secret "hunter2", the truncated "hunt..." is
 // masked, but "hu..." is not. Likewise, a secret's base64 form is searched for only if it is this long.
-//
-// A complete secret, plain or escaped, is masked however short it is.
 const MinFragment = 4
 
 // Redactor replaces secrets with their names. A nil Redactor changes nothing.
 //
 // It finds a secret in any case, with any of its characters escaped (see escapes), and encoded in base64 or
-// hexadecimal. It even finds the parts that an ellipsis has left of a secret, such as "hunt..." for "hunter2".
+// hexadecimal. It even finds the parts that an ellipsis has left of a secret, such as "hunt..." for "hunter2". But it
+// masks an ordinary secret, such as "1", only where that is labelled as a credential; see isOrdinary.
 type Redactor struct {
 	forms  []form
 	starts [256]bool // the bytes, in lower case, with which a form can begin
@@ -32,12 +33,23 @@ type Redactor struct {
 
 // New returns a Redactor for the given secrets. The map holds each secret's value under its name. For
 // example, the value of secrets["TOKEN"] is replaced by $TOKEN. New returns nil if all secrets are empty.
-func New(secrets map[string]string) *Redactor {
+//
+// public lists the names that the run shows in any case, such as that of the store. A secret within one is ordinary.
+func New(secrets Set, public ...string) *Redactor {
 	r := &Redactor{}
 	spellings := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
-		for _, text := range encodings(secrets[name]) {
-			f := form{mask: "$" + name, anchor: anchorOf(text)}
+		secret := strings.TrimSpace(secrets[name])
+		if secret == "" {
+			continue
+		}
+
+		texts, needsLabel := []string{secret}, isOrdinary(secret, public)
+		if !needsLabel {
+			texts = encodings(secrets[name])
+		}
+		for _, text := range texts {
+			f := form{mask: "$" + name, anchor: anchorOf(text), needsLabel: needsLabel}
 			for _, character := range strings.Split(text, "") {
 				if spellings[character] == nil {
 					spellings[character] = escapes(character)
@@ -45,7 +57,7 @@ func New(secrets map[string]string) *Redactor {
 				f.characters = append(f.characters, spellings[character])
 			}
 			for _, spelling := range f.characters[0] {
-				r.starts[lower(spelling[0])] = true
+				f.starts[lower(spelling[0])], r.starts[lower(spelling[0])] = true, true
 			}
 			r.forms = append(r.forms, f)
 		}
@@ -58,16 +70,10 @@ func New(secrets map[string]string) *Redactor {
 
 // Source is implemented by a cluster.System that has secrets.
 type Source interface {
-	// SecretSources returns the names of the environment variables that hold the secrets.
+	// Secrets returns the Redactor for all of them. It is nil if there are none.
+	Secrets() *Redactor
+	// SecretSources returns the names of the environment variables from which the system takes secrets.
 	SecretSources() []string
-}
-
-// Of returns a Redactor for the secrets of a source, which may be nil.
-func Of(source Source) *Redactor {
-	if source == nil {
-		return nil
-	}
-	return FromEnvironment(source.SecretSources())
 }
 
 // FromEnvironment returns a Redactor for the current values of the named environment variables.
@@ -141,7 +147,7 @@ func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int
 			i++
 			continue
 		}
-		length, mask, unfinished := r.secretAtStart(text[i:], afterEllipsis)
+		length, mask, unfinished := r.secretAtStart(text[:i], text[i:], afterEllipsis)
 		if unfinished && moreFollows {
 			return matches, i
 		}
@@ -154,18 +160,23 @@ func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int
 }
 
 // secretAtStart returns the length and the mask of the longest secret with which text starts, or 0 if there is none.
-// If headless is set, the beginning of the secret may be missing. unfinished reports whether text ends within what may
-// be a secret.
-func (r *Redactor) secretAtStart(text string, headless bool) (length int, mask string, unfinished bool) {
-	for _, f := range r.forms {
+// before is the text in front of it. If headless is set, the beginning of the secret may be missing. unfinished reports
+// whether text ends within what may be a secret.
+func (r *Redactor) secretAtStart(before, text string, headless bool) (length int, mask string, unfinished bool) {
+	for i := range r.forms {
+		f := &r.forms[i]
 		lastStart := 0
-		if headless {
+		switch {
+		case headless && !f.needsLabel:
 			lastStart = max(0, len(f.characters)-MinFragment)
+		case !f.starts[lower(text[0])]:
+			continue
 		}
+
 		for start := range lastStart + 1 {
 			n, cut := match(text, f.characters[start:])
 			unfinished = unfinished || cut
-			if n > length {
+			if n > length && (!f.needsLabel || isLabelled(before, text[n:])) {
 				length, mask = n, f.mask
 			}
 		}

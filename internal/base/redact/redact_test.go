@@ -103,3 +103,21 @@ func TestASecretIsMaskedAfterALatin1Reading(t *testing.T) {
 		require.Equal(t, "$PASSWORD", r.Text(text), text)
 	}
 }
+
+func TestAnOrdinarySecretIsMaskedOnlyWhereItIsLabelled(t *testing.T) {
+	for _, secret := range []string{"1", "4001", "ab", "postgres", "panic", "toy-store"} {
+		r := New(Set{"P": secret}, "toy-store")
+		for _, format := range []string{
+			"password=%s", `{"token": "%s"}`, `{\"password\":\"%s\"}`, "['--password', '%s']", "- --password\n  - %s",
+			"redis://me:%s@db", "Bearer %s", "AUTH %s", "DB_PASSWORD => %s;",
+		} {
+			require.Equal(t, fmt.Sprintf(format, "$P"), r.Text(fmt.Sprintf(format, secret)))
+		}
+		for _, format := range []string{
+			"%s: started", "n%s leads", "key=%s", "password=%s0", "bad password, %s try left", "password:\n%s", "token_ttl=%s",
+		} {
+			text := fmt.Sprintf(format, secret)
+			require.Equal(t, text, r.Text(text))
+		}
+	}
+}

@@ -42,10 +42,11 @@ const (
 )
 
 var (
-	zeros       [chunkBytes]byte
-	errSecret   = errors.New("it holds a secret or a private key")
-	errTooLarge = errors.New("it exceeds the limit")
-	errTooMany  = fmt.Errorf("there are more than %d files", maxFiles)
+	zeros         [chunkBytes]byte
+	errSecret     = errors.New("it holds a secret or a private key")
+	errCompressed = errors.New("it is compressed, so it cannot be searched for the run's secrets")
+	errTooLarge   = errors.New("it exceeds the limit")
+	errTooMany    = fmt.Errorf("there are more than %d files", maxFiles)
 )
 
 // AddDir copies a directory of this machine, the smallest files first.
@@ -115,6 +116,8 @@ func (c *Copy) add(ctx context.Context, name string, info fs.FileInfo, target st
 		err = os.MkdirAll(path, 0o755)
 	case !info.Mode().IsRegular():
 		err = errors.New("it is a socket, a pipe or a device")
+	case c.withheld.Secrets != nil && slices.Contains(compressedExtensions, filepath.Ext(name)):
+		err = errCompressed
 	case info.Size() > c.room && c.overflows >= maxOverflows, info.Size() > maxLength-c.length:
 		err = errTooLarge
 	default:
@@ -177,6 +180,8 @@ func (c *Copy) copySparse(ctx context.Context, to *os.File, from io.Reader, size
 			err = errTooLarge
 		case c.withheld.Secrets.OccursIn(window) || bytes.Contains(window, []byte("PRIVATE KEY-----")):
 			err = errSecret
+		case c.withheld.Secrets != nil && (hasCompressedStream(window) || at == 0 && beginsWithZlib(chunk)):
+			err = errCompressed
 		default:
 			_, err = to.WriteAt(chunk, at)
 			written += int64(len(chunk))

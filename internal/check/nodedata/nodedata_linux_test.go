@@ -3,6 +3,7 @@ package nodedata
 import (
 	"archive/tar"
 	"bytes"
+	"compress/gzip"
 	"encoding/base64"
 	"net/url"
 	"os"
@@ -50,6 +51,22 @@ func TestKeptDataHasNoSecretsOrSpecialFiles(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(run, Readme))
 	require.NoError(t, err)
 	require.Contains(t, string(text), "n1/link: it is a link to wal")
+}
+
+func TestCompressedDataIsKeptOnlyWithoutSecrets(t *testing.T) {
+	var packed bytes.Buffer
+	require.NoError(t, gzip.NewWriter(&packed).Close())
+	data := t.TempDir()
+	writeAt(t, data+"/snapshot", 0, "header"+packed.String())
+	writeAt(t, data+"/000001.sst", 0, "blocks")
+	writeAt(t, data+"/wal", 0, "term 1")
+
+	for password, want := range map[string]string{"": "3 files", "1": "1 file,"} {
+		run := t.TempDir()
+		Save(run, Dirs{"n1": data}, []history.NodeID{"n1"}, Withheld{Secrets: redact.New(redact.Set{"PASSWORD": password})})
+		require.Contains(t, Keep(run), want)
+		require.FileExists(t, run+"/data/n1/wal")
+	}
 }
 
 func TestGivenFilesAreAsPrivateAsTheirDescription(t *testing.T) {

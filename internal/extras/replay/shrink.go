@@ -99,12 +99,18 @@ func (s *Session) Bundle(shrunk shrink.Result) (private []string, _ error) {
 		parts.Binaries = append(parts.Binaries, built.Node)
 		parts.Nodes = len(shrunk.Best.Spec.Test.Nodes)
 	case !systems.IsDescriptionFile(setup.System):
-	case checkout.IsPrivate(setup.System, "."):
+	case checkout.IsPrivate(setup.System, "."), holdsSecret(setup.System, sys):
 		private = append(private, setup.System)
 	default:
 		parts.System = setup.System
 	}
 	return private, reproduce.Bundle(shrunk.Best.Dir, parts)
+}
+
+// holdsSecret reports whether the file at path has a secret of sys. A masked copy could not be run.
+func holdsSecret(path string, sys systems.System) bool {
+	content, _ := os.ReadFile(path) // the bundle reports a file that it cannot copy
+	return sys.Secrets().OccursIn(content)
 }
 
 // splitPrivate separates the private programs from the others. Only those count that the user gave, as NAME=PATH. Senkei

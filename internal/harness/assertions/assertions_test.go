@@ -64,7 +64,7 @@ func (n *fakeNode) Restart(context.Context, ...history.NodeID) error {
 func collect(t *testing.T, n *fakeNode, preexisting bool, run func(*Collector)) (checker.Verdict, error) {
 	dir := rundir.Dir(t.TempDir())
 	require.NoError(t, os.Mkdir(dir.NodeLogs(), 0o755))
-	c, err := Start(t.Context(), n, n, dir, preexisting)
+	c, err := Start(t.Context(), n, n, dir, strings.Clone, preexisting)
 	require.NoError(t, err)
 	run(c)
 	err = c.Stop(nodes)

@@ -50,12 +50,14 @@ type nodeFile struct {
 	problem error              // why the copy may miss failures of this run, or nil
 }
 
-// Start begins to collect assertions from the cluster. The caller must call Stop before closing c.
+// Start begins to collect assertions from the cluster, and passes their texts through mask. The caller must call Stop
+// before closing c.
 //
 // If the nodes were already running before the run, preexisting must be true. Failures that the nodes
 // reported earlier are then not attributed to the run.
 func Start(
-	ctx context.Context, c cluster.Cluster, source cluster.LogSource, dir rundir.Dir, preexisting bool,
+	ctx context.Context, c cluster.Cluster, source cluster.LogSource, dir rundir.Dir, mask func(string) string,
+	preexisting bool,
 ) (*Collector, error) {
 	reader, err := cluster.As[cluster.FileReader](c)
 	if err != nil {
@@ -67,7 +69,7 @@ func Start(
 		if err != nil {
 			return nil, err
 		}
-		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: dir.LiveMasker(), seen: map[assertion]bool{}}
+		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: mask, seen: map[assertion]bool{}}
 		if preexisting {
 			if err := f.skipEarlierFailures(ctx, reader); err != nil {
 				return nil, err

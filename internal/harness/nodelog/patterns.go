@@ -9,6 +9,7 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/logline"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/rundir"
 )
@@ -29,11 +30,12 @@ func Compile(expressions []string) (Patterns, error) {
 	return all, nil
 }
 
-// Match reports whether a pattern matches the line, with or without its colour codes.
+// Match reports whether a pattern matches the line, either as it is, or without its colour codes and with letters in place
+// of its masked secrets.
 func (p Patterns) Match(line string) bool {
-	plain := logline.Plain(line)
+	plain := redact.MasksAsLetters(logline.Plain(line))
 	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool {
-		return r.MatchString(line) || len(plain) < len(line) && r.MatchString(plain)
+		return r.MatchString(line) || plain != line && r.MatchString(plain)
 	})
 }
 

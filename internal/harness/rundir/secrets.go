@@ -12,21 +12,15 @@ import (
 	"strconv"
 	"strings"
 
-	"senkei/harness/cluster/owner"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 )
 
-// This file masks a run's secrets in the lines that are quoted from its logs.
-//
-// The nodes' logs are kept as they were written, so they may hold a secret. When the run is read again, the secret's
-// variable may be unset or have another value. A hash could tell, but would let anybody test guesses. So the run records
-// only where its logs spell a secret, and a later reader takes the text to mask from there. Without the logs, that
-// record tells nothing but lengths.
+// This file masks secrets in the lines that are quoted from the logs of a stored run whose test.json lists "secrets". Such
+// logs were saved as the nodes wrote them, and the secrets' variables may since have changed. So masks.json says where the
+// logs spell a secret, and the text to mask is taken from there.
 
 const (
-	// spellingsMax bounds the different spellings of secrets in one log. A run with more gets no record.
-	spellingsMax = 1000
 	// maskedLineBytesMax is how much of a line is searched. No more of it is ever quoted.
 	maskedLineBytesMax = 1 << 20
 	// maskedFileBytesMax is how much is read of each file that holds earlier quotations.
@@ -50,7 +44,6 @@ type mask struct {
 // secretsOfTest holds the fields of test.json that masking needs.
 type secretsOfTest struct {
 	Secrets []string `json:"secrets"`
-	Owner   string   `json:"owner"`
 }
 
 func (d Dir) readSecrets() secretsOfTest {
@@ -58,31 +51,20 @@ func (d Dir) readSecrets() secretsOfTest {
 	return test
 }
 
-// LiveMasker returns a function that masks the current values of the run's secrets. It is for the output of processes
-// that were started with those values. For the run's logs, use [Dir.Masker].
-func (d Dir) LiveMasker() func(text string) string {
-	return redact.FromEnvironment(d.readSecrets().Secrets).Text
-}
-
-// Masker returns a function that masks the run's secrets in a line of a node's log, whatever their variables hold now.
+// Masker returns a function that prepares a line of a node's log for quotation, whatever the secrets' variables hold now.
 // If it cannot tell that the result is free of secrets, it withholds the whole line.
 func (d Dir) Masker() func(line string) string {
 	test := d.readSecrets()
 	if len(test.Secrets) == 0 {
-		return func(line string) string { return line }
+		return redact.TrimPadding
 	}
 	if spellings, err := d.readSpellings(); err == nil {
 		return replaceLongestFirst(spellings)
 	}
 
-	// There is no record if the run has not ended, was killed, or is of an earlier release. And the record is void if the
-	// nodes were left running, and have logged more.
-	current := redact.FromEnvironment(test.Secrets)
-	if test.Owner == owner.Self() {
-		return current.Text
-	}
-
+	// There is no record if the run was killed, and the record is void if the nodes were left running and have logged more.
 	// The current values may be wrong. But a line that the run itself has quoted, with the right ones, gives nothing away.
+	current := redact.FromEnvironment(test.Secrets)
 	quoted := d.earlierQuotations()
 	withheld := "(not quoted, because it may hold $" + strings.Join(test.Secrets, " or $") + ")"
 	return func(line string) string {
@@ -92,29 +74,6 @@ func (d Dir) Masker() func(line string) string {
 		}
 		return masked
 	}
-}
-
-// RecordMasks writes masks.json, if the run has secrets. The process that started the nodes must call it, once their
-// logs are complete.
-func (d Dir) RecordMasks() error {
-	secrets := redact.FromEnvironment(d.readSecrets().Secrets)
-	if secrets == nil {
-		return nil
-	}
-	sizes, err := d.logSizes()
-	if err != nil {
-		return err
-	}
-
-	record := map[string]logMasks{}
-	for name, size := range sizes {
-		masks, err := findMasks(filepath.Join(d.NodeLogs(), name), size, secrets)
-		if err != nil {
-			return err
-		}
-		record[name] = logMasks{Size: size, Masks: masks}
-	}
-	return WriteJSON(d.Masks(), record)
 }
 
 // logSizes returns the size of each node's log, by the name of its file.
@@ -135,46 +94,6 @@ func (d Dir) logSizes() (map[string]int64, error) {
 		sizes[entry.Name()] = info.Size()
 	}
 	return sizes, nil
-}
-
-// findMasks returns a mask for each spelling of a secret in the first size bytes of a log.
-func findMasks(path string, size int64, secrets *redact.Redactor) ([]mask, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-
-	var masks []mask
-	seen := map[string]bool{}
-	log := bufio.NewReaderSize(io.LimitReader(file, size), maskedLineBytesMax)
-	for offset := int64(0); offset < size; {
-		line, length, err := readPlainLine(log)
-		if err != nil {
-			return nil, err
-		}
-		for _, match := range secrets.Find(line) {
-			if spelling := line[match.Start:match.End]; !seen[spelling] {
-				seen[spelling] = true
-				masks = append(masks, mask{Line: offset, Start: match.Start, End: match.End, Text: match.Mask})
-			}
-		}
-		if len(masks) > spellingsMax {
-			return nil, errors.New("a log spells the secrets in too many ways")
-		}
-		offset += int64(length)
-	}
-	return masks, nil
-}
-
-// readPlainLine returns the next line without its colour codes, and the number of bytes that it has consumed. It splits
-// a line that exceeds the reader's buffer.
-func readPlainLine(log *bufio.Reader) (line string, length int, _ error) {
-	raw, err := log.ReadSlice('\n')
-	if len(raw) == 0 {
-		return "", 0, err
-	}
-	return logline.Plain(strings.TrimRight(string(raw), "\r\n")), len(raw), nil
 }
 
 var errMasksOutdated = errors.New("a log has changed since its masks were recorded")

@@ -1,6 +1,7 @@
 package runsetup
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"unicode/utf8"
@@ -11,7 +12,7 @@ import (
 )
 
 // RecordInputs records in t what is needed to repeat the run, so that a bug report can quote it. It stores the
-// contents of the input files, and the names of the programs that must be installed. Of a file that is private, binary
+// contents of the input files without their secrets, and the names of the programs that must be installed. Of a file that is private, binary
 // or long, it stores only the name.
 func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	t.Files, t.Unquoted = o.inputFiles()
@@ -33,6 +34,15 @@ func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 		case !slices.Contains(t.Unquoted, name):
 			t.Unquoted = append(t.Unquoted, name)
 		}
+	}
+	MaskFiles(t, sys)
+}
+
+// MaskFiles masks the secrets of sys in the files that t quotes.
+func MaskFiles(t *harness.Test, sys systems.System) {
+	t.Files = maps.Clone(t.Files) // other runs may share it
+	for path, text := range t.Files {
+		t.Files[path] = sys.Secrets().Text(text)
 	}
 }
 

@@ -151,7 +151,9 @@ func (l *LiveRunner) systemOf(t harness.Test) (systems.System, error) {
 		return l.System, nil
 	}
 	sys, err := systems.Find(t.System, t.Set...)
-	sys.Layout = l.System.Layout
+	if err != nil {
+		return sys, err
+	}
 	sys.Executables = l.System.Executables
-	return sys, err
+	return sys.OnLayout(l.System.Layout, t.System, t.Set)
 }

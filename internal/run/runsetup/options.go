@@ -68,6 +68,9 @@ type Options struct {
 // --pack. It also checks that the secrets of the store's description, such as passwords from the environment, are
 // available. If the nodes come from a compose file, it sets o.Runtime to Docker. For a store with a
 // description, and with --whole-program, the runtime "sim" means harness.Virtual.
+//
+// It replaces the credentials in o.Set by references to the environment. It does so in place, so that the flag which is
+// bound to o.Set no longer has them either. A command line that is to be stored must therefore be built afterwards.
 func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 	sys, err := o.findSystem()
 	if err != nil {
@@ -76,6 +79,9 @@ func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 	if sys.Description != nil {
 		if err := sys.Description.CheckSecrets(); err != nil {
 			return sys, usage.Errorf("%s: %w", o.System, err)
+		}
+		if err := sys.Description.ExportSecrets(o.Set); err != nil {
+			return sys, usage.Wrap(err)
 		}
 	}
 	if sys.HasOnlyProgram() && o.Workload == workloads.Register().Name { // the default

@@ -30,5 +30,8 @@ func (s System) OnLayout(layout *services.Layout, name string, set []string) (Sy
 	}
 
 	s.Layout = layout
+	if layout != nil {
+		s.Description.AddSecrets(layout.Project.Settings())
+	}
 	return s, nil
 }

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/history"
 	"senkei/internal/base/child"
+	"senkei/internal/base/redact"
 	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
@@ -140,6 +141,14 @@ func (s System) BinariesInContainers() []cluster.Process {
 	}
 	all := Processes(s.build(s.Executables, Options{Runtime: "docker"}))
 	return slices.DeleteFunc(all, func(p cluster.Process) bool { return p.Binary == "" })
+}
+
+// Secrets returns the Redactor for the secrets of the system's description, or nil if there are none.
+func (s System) Secrets() *redact.Redactor {
+	if s.Description == nil {
+		return nil
+	}
+	return s.Description.Secrets()
 }
 
 // IsRunning reports whether s is an existing cluster, which Senkei connects to but does not start.

@@ -113,7 +113,7 @@ func parseVars(set []string) (map[string]string, error) {
 	for _, one := range set {
 		name, value, ok := strings.Cut(one, "=")
 		if !ok || name == "" {
-			return nil, usage.Errorf("--set %q: write a name and a value, such as --set port=5433", one)
+			return nil, usage.Errorf("--set takes a name and a value, such as --set port=5433") // one may be a password
 		}
 		vars[name] = value
 	}

@@ -27,10 +27,10 @@ const (
 	maxQuotedRunes = 200
 )
 
-// runner runs external commands. They inherit the environment variables that hold the system's secrets, so it masks
-// their output. The zero value masks nothing.
+// runner runs external commands, and masks the system's secrets in their output. The zero value masks nothing.
 type runner struct {
-	secretSources []string // the names of those variables
+	secrets       *redact.Redactor
+	secretSources []string // see [redact.Source]
 }
 
 func newRunner(sys cluster.System) runner {
@@ -38,7 +38,7 @@ func newRunner(sys cluster.System) runner {
 	if err != nil {
 		return runner{}
 	}
-	return runner{source.SecretSources()}
+	return runner{source.Secrets(), source.SecretSources()}
 }
 
 // execute runs a command to its end, and returns the beginning of its output. An error names only the program, since
@@ -53,7 +53,7 @@ func (r runner) execute(ctx context.Context, dir string, command []string) (outp
 // masked in the excerpt, because the error is stored in the run's files.
 func (r runner) quoteOutput(err error, output string) error {
 	if err != nil {
-		output = redact.FromEnvironment(r.secretSources).Text(output)
+		output = r.secrets.Text(output)
 	}
 	text := strings.Join(strings.Fields(output), " ")
 	if err == nil || text == "" {

@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
 	"senkei/history"
+	"senkei/internal/base/redact"
 )
 
 // fileFault is a fault that is in force on a node while a file with the node's name exists.
@@ -193,6 +194,10 @@ func TestHealTrustsOnlyPrivateRecords(t *testing.T) {
 }
 
 type systemWithSecret struct{ cluster.System }
+
+func (s systemWithSecret) Secrets() *redact.Redactor {
+	return redact.FromEnvironment(s.SecretSources())
+}
 
 func (systemWithSecret) SecretSources() []string { return []string{"TOKEN"} }
 

@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/redact"
 )
 
 // record says how to heal a fault that may be in force. Each record is one JSON file in the user's records directory.
@@ -26,7 +27,7 @@ type record struct {
 	Owner    string                `json:"owner"` // see owner.Self
 	Fault    string                `json:"fault"` // for display, such as "pause db1"
 	Commands cluster.FaultCommands `json:"commands"`
-	// SecretSources names the environment variables to mask in the commands' output. Their values are never recorded.
+	// SecretSources names the environment variables to mask in the commands' output.
 	SecretSources []string `json:"secret_sources,omitempty"`
 
 	path string
@@ -165,7 +166,7 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (healed int
 		if !judge.Condemns(r.Run, r.Owner) {
 			continue
 		}
-		failure := runner{r.SecretSources}.heal(ctx, r.Commands)
+		failure := runner{secrets: redact.FromEnvironment(r.SecretSources)}.heal(ctx, r.Commands)
 		switch {
 		case failure == nil:
 			healed++

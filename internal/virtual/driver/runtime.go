@@ -18,7 +18,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
-	"senkei/internal/base/redact"
 	"senkei/internal/harness/traits"
 	"senkei/internal/virtual/job"
 	"senkei/internal/virtual/world"
@@ -61,8 +60,7 @@ func (r *runtime) Start(
 	if err != nil {
 		return nil, err
 	}
-	source, _ := cluster.SystemAs[redact.Source](sys) // nil if it has no secrets
-	c := &simulatedCluster{world: w, ids: ids, nodes: map[history.NodeID]*node{}, secrets: redact.Of(source)}
+	c := &simulatedCluster{world: w, ids: ids, nodes: map[history.NodeID]*node{}, secrets: traits.SecretsOf(sys)}
 	c.loopVersion = r.job.Test.LoopVersion
 	r.cluster = c
 	go func() {

@@ -19,7 +19,6 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/child"
 	"senkei/internal/base/errmark"
-	"senkei/internal/base/redact"
 	"senkei/internal/check/nodedata"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
@@ -300,21 +299,21 @@ func (b *Build) saveData(data nodedata.Dirs, dir harness.Dir) {
 		return
 	}
 	if t, err := dir.ReadTest(); err == nil && !t.Interrupted && !t.Ended.IsZero() {
-		nodedata.Save(string(dir), data, t.Nodes, withheldData(t))
+		nodedata.Save(string(dir), data, t.Nodes, b.withheldData(t))
 	}
 }
 
-func withheldData(t harness.Test) nodedata.Withheld {
-	return nodedata.NewWithheld(redact.FromEnvironment(t.Secrets), t.System, t.GivenFiles)
+func (b *Build) withheldData(t harness.Test) nodedata.Withheld {
+	return nodedata.NewWithheld(b.system.Secrets(), t.System, t.GivenFiles)
 }
 
 // CopyRun copies a run from [Build.TempRun] to a directory in which it is to be judged and kept.
-func CopyRun(temporary, dir harness.Dir) error {
+func (b *Build) CopyRun(temporary, dir harness.Dir) error {
 	t, err := temporary.ReadTest()
 	if err != nil {
 		return err
 	}
-	nodedata.Unpark(string(temporary), string(dir), t.Nodes, withheldData(t))
+	nodedata.Unpark(string(temporary), string(dir), t.Nodes, b.withheldData(t))
 	return os.CopyFS(string(dir), os.DirFS(string(temporary)))
 }
 

@@ -70,11 +70,12 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 
 	h, err := hunt.New(cmd.Context(), hunt.Settings{
 		Setup: f.Options, NodesGiven: cmd.Flags().Changed("nodes"), KeepGoing: f.keepGoing, Known: cli.KnownFailures(cmd),
-		Store: f.store, Command: cli.StoreCommandLine(cmd, "run"),
+		Store: f.store,
 	})
 	if err := cmp.Or(err, f.limits.Validate()); err != nil {
 		return nil, err
 	}
+	h.Command = cli.StoreCommandLine(cmd, "run") // only now are the flags free of credentials
 
 	// Only a run on real nodes is judged for long enough to show the progress of its checks.
 	f.limits.IsSearch = true

@@ -155,7 +155,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 		return err
 	}
 
-	err = run.Dir.WriteDiagnosis(&d)
+	err = run.Dir.WriteDiagnosis(&d, s.Simulator.System().Secrets().Text)
 	if err == nil {
 		_, err = f.Limits.CheckQuietly(context.WithoutCancel(ctx), run.Dir) // writes the reports
 	}

@@ -89,6 +89,13 @@ func (r *Recording) Adapt(spec experiment.Spec, sys systems.System) experiment.S
 	}
 
 	t.WorkDir, _ = os.Getwd() // a replay can do without it
+
+	// The recorded run may have stored credentials, which this one must not copy.
+	runsetup.MaskFiles(t, sys)
+	if slices.ContainsFunc(r.Test.Set, func(pair string) bool { return sys.Secrets().Text(pair) != pair }) {
+		t.Replay = sys.Secrets().Text(t.Replay)
+	}
+
 	for _, pair := range r.given.Set {
 		t.Replay += " " + cmdline.Command{}.Flag("set", pair).String()
 	}
@@ -241,6 +248,10 @@ func (r *Recording) resolveSystem(ctx context.Context) (systems.System, error) {
 	if err != nil {
 		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
 	}
+
+	// The given variables are the last ones, and now have references in place of their credentials.
+	copy(r.given.Set, r.Setup.Set[len(r.Setup.Set)-len(r.given.Set):])
+
 	rt, _, err := runtimes.Choose(ctx, sys, r.Setup.Runtime)
 	if err != nil {
 		return sys, err
