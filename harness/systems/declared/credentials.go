@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
-	"github.com/goccy/go-yaml/token"
 
 	"senkei/internal/base/redact"
 )
@@ -58,12 +56,10 @@ func (d *Description) findCredentials(body, baseBody ast.Node, vars, defaults va
 // findCredentialsInComments adds the credentials that the text of a description has only in its comments. Most words
 // after "token:" are prose there.
 func (s *secrets) findCredentialsInComments(text string) {
-	for _, t := range lexer.Tokenize(text) {
-		if t.Type != token.CommentType {
-			continue
-		}
-		isProse := func(setting redact.Setting) bool { return !redact.LooksGenerated(setting.Value) }
-		s.values.Add(slices.DeleteFunc(redact.Scan(t.Value), isProse)...)
+	isProse := func(setting redact.Setting) bool { return !redact.LooksGenerated(setting.Value) }
+	for line := range strings.Lines(text) {
+		_, comment, _ := strings.Cut(" "+line, " #")
+		s.values.Add(slices.DeleteFunc(redact.Scan(comment), isProse)...)
 	}
 }
 

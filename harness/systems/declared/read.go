@@ -74,8 +74,10 @@ func (d *Description) read(text []byte, name string, set map[string]string) (*De
 	if err == nil {
 		err = d.validate()
 	}
-	if err == nil {
+	if err == nil && !d.isKnown {
 		d.secrets.findCredentialsInComments(string(text))
+	}
+	if err == nil {
 		err = d.settleSecrets()
 	}
 	if err != nil {

@@ -73,7 +73,7 @@ func (s *secrets) readEnvironment(name, reference string) (string, error) {
 	source, optional := m[1], m[2] != ""
 	value := os.Getenv(source)
 	s.sources = append(s.sources, source)
-	s.values[strings.TrimPrefix(source, exportPrefix)] = value
+	s.values.Insert(strings.TrimPrefix(source, exportPrefix), value)
 	switch {
 	case value != "" || optional:
 	case strings.HasPrefix(source, exportPrefix):

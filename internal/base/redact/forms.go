@@ -18,20 +18,35 @@ import (
 type form struct {
 	characters [][]string // the possible spellings of each character
 	mask       string
-	anchor     []byte    // see anchorOf
-	starts     [256]bool // the bytes, in lower case, with which it can begin
-	needsLabel bool      // it is masked only where [isLabelled] holds
+	starts     *bytePairs
+	needsLabel bool // it is masked only where [isLabelled] holds
 }
 
-// anchorOf returns the longest run of ASCII letters and digits in text, in lower case.
-func anchorOf(text string) (longest []byte) {
-	isOther := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	for run := range strings.FieldsFuncSeq(text, isOther) {
-		if len(run) > len(longest) {
-			longest = []byte(strings.ToLower(run))
+// bytePairs is the set of the first two bytes, in lower case, with which a form can be spelled. It rules out nearly every
+// offset of a text, and so makes the search fast enough for logs and data.
+type bytePairs [256][256 / 8]byte
+
+func (p *bytePairs) add(characters [][]string) {
+	insert := func(first, second byte) { p[lower(first)][lower(second)/8] |= 1 << (lower(second) % 8) }
+	for _, spelling := range characters[0] {
+		switch {
+		case len(spelling) > 1:
+			insert(spelling[0], spelling[1])
+		case len(characters) > 1:
+			for _, next := range characters[1] {
+				insert(spelling[0], next[0])
+			}
+		default:
+			for second := range 256 {
+				insert(spelling[0], byte(second))
+			}
 		}
 	}
-	return longest
+}
+
+// mayBegin reports whether text may begin with a form, or is too short to tell.
+func (p *bytePairs) mayBegin(text string) bool {
+	return len(text) < 2 || p[lower(text[0])][lower(text[1])/8]&(1<<(lower(text[1])%8)) != 0
 }
 
 // minLine is the length from which one line of a longer secret, such as a private key, counts as a secret by itself.

@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -39,4 +40,22 @@ func TestMasksAreShortenedForQuotationAndSpelledForPatterns(t *testing.T) {
 	const line = "a=$KEY**** b=$**** costs $5 ** $*"
 	require.Equal(t, "a=$KEY b=$**** costs $5 ** $*", TrimPadding(line))
 	require.Equal(t, "a=xxxxxxxx b=xxxxx costs $5 ** $*", MasksAsLetters(line))
+}
+
+func BenchmarkLogWriter(b *testing.B) {
+	for name, line := range map[string]string{
+		"plain":   "2027/01/08 12:15:31 n1 applied entry 1234 of term 11 in 1.5ms\n",
+		"escaped": `{"level":"info","msg":"applied \"entry\" 1234, 15% full...","node":"n1"}` + "\n",
+	} {
+		for _, secret := range []string{"made-up-pass-1", "1"} {
+			b.Run(name+"/"+secret, func(b *testing.B) {
+				block := []byte(strings.Repeat(line, 500))
+				w := New(Set{"PASSWORD": secret}).NewLogWriter(io.Discard)
+				b.SetBytes(int64(len(block)))
+				for b.Loop() {
+					_, _ = w.Write(block)
+				}
+			})
+		}
+	}
 }

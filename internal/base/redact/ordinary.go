@@ -31,6 +31,11 @@ func isOrdinary(secret string, public []string) bool {
 		slices.ContainsFunc(public, holdsSecret)
 }
 
+// mayFollowLabel is a quick test that holds wherever [isLabelled] does. A colour code ends in the letter m.
+func mayFollowLabel(before string) bool {
+	return before != "" && (!isAlphanumeric(before[len(before)-1]) || strings.HasSuffix(before, "m"))
+}
+
 // isLabelled reports whether the text between before and after is a whole value that is presented as a credential, as in
 // password=1, "token": "1", [--password, 1] and redis://user:1@host.
 func isLabelled(before, after string) bool {

@@ -8,7 +8,6 @@
 package redact
 
 import (
-	"bytes"
 	"errors"
 	"maps"
 	"os"
@@ -28,7 +27,7 @@ const MinFragment = 4
 // masks an ordinary secret, such as "1", only where that is labelled as a credential; see isOrdinary.
 type Redactor struct {
 	forms  []form
-	starts [256]bool // the bytes, in lower case, with which a form can begin
+	starts bytePairs // of all forms
 }
 
 // New returns a Redactor for the given secrets. The map holds each secret's value under its name. For
@@ -49,16 +48,16 @@ func New(secrets Set, public ...string) *Redactor {
 			texts = encodings(secrets[name])
 		}
 		for _, text := range texts {
-			f := form{mask: "$" + name, anchor: anchorOf(text), needsLabel: needsLabel}
+			f := form{mask: "$" + name, needsLabel: needsLabel}
 			for _, character := range strings.Split(text, "") {
 				if spellings[character] == nil {
 					spellings[character] = escapes(character)
 				}
 				f.characters = append(f.characters, spellings[character])
 			}
-			for _, spelling := range f.characters[0] {
-				f.starts[lower(spelling[0])], r.starts[lower(spelling[0])] = true, true
-			}
+			f.starts = new(bytePairs)
+			f.starts.add(f.characters)
+			r.starts.add(f.characters)
 			r.forms = append(r.forms, f)
 		}
 	}
@@ -91,20 +90,8 @@ func (r *Redactor) Text(text string) string {
 	return masked
 }
 
-// OccursIn reports whether data holds a whole secret. It is fast enough for a store's files, because it assumes that
-// ASCII letters and digits are not escaped.
-func (r *Redactor) OccursIn(data []byte) bool {
-	return r != nil && r.hasAnchor(data) && r.Text(string(data)) != string(data)
-}
-
-// hasAnchor reports whether data holds the anchor of some form, in any case.
-func (r *Redactor) hasAnchor(data []byte) bool {
-	folded := make([]byte, len(data))
-	for i, b := range data {
-		folded[i] = lower(b)
-	}
-	return slices.ContainsFunc(r.forms, func(f form) bool { return bytes.Contains(folded, f.anchor) })
-}
+// OccursIn reports whether data holds a secret.
+func (r *Redactor) OccursIn(data []byte) bool { return r != nil && len(r.Find(string(data))) > 0 }
 
 // A Match is an occurrence of a secret in a text.
 type Match struct {
@@ -112,11 +99,9 @@ type Match struct {
 	Mask       string // its replacement, such as $TOKEN
 }
 
-// Find returns the occurrences that [Redactor.Text] would mask, in order. It is quick on a text that has none.
+// Find returns the occurrences that [Redactor.Text] would mask, in order.
 func (r *Redactor) Find(text string) []Match {
-	// Unless a secret is escaped or cut short, the text contains one of its anchors.
-	mayBeDisguised := strings.ContainsAny(text, `%\&…`) || strings.Contains(text, "...")
-	if r == nil || !mayBeDisguised && !r.hasAnchor([]byte(text)) {
+	if r == nil {
 		return nil
 	}
 	matches, _ := r.find(text, false)
@@ -141,9 +126,10 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 
 // find returns the occurrences of secrets in text, and the offset at which it stopped; see mask.
 func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int) {
+	hasEllipsis := strings.Contains(text, "…")
 	for i := 0; i < len(text); {
-		afterEllipsis := strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… ")
-		if !afterEllipsis && !r.starts[lower(text[i])] {
+		afterEllipsis := hasEllipsis && (strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… "))
+		if !afterEllipsis && !r.starts.mayBegin(text[i:]) {
 			i++
 			continue
 		}
@@ -169,7 +155,7 @@ func (r *Redactor) secretAtStart(before, text string, headless bool) (length int
 		switch {
 		case headless && !f.needsLabel:
 			lastStart = max(0, len(f.characters)-MinFragment)
-		case !f.starts[lower(text[0])]:
+		case !f.starts.mayBegin(text), f.needsLabel && !mayFollowLabel(before):
 			continue
 		}
 

@@ -18,7 +18,7 @@ var (
 	nonWord      = regexp.MustCompile(`\W+`)
 )
 
-// Add adds the values of those settings that are credentials. A value that s already has keeps its name.
+// Add adds the values of those settings that are credentials.
 func (s Set) Add(settings ...Setting) {
 	for _, setting := range settings {
 		if !IsCredential(setting.Name, setting.Value) {
@@ -26,12 +26,13 @@ func (s Set) Add(settings ...Setting) {
 		}
 		name := strings.ToUpper(strings.Trim(nonWord.ReplaceAllString(setting.Name, "_"), "_"))
 		for _, value := range secretsWithin(setting) {
-			s.insert(name, value)
+			s.Insert(name, value)
 		}
 	}
 }
 
-func (s Set) insert(name, value string) {
+// Insert adds a secret, with a number after its name if that is taken. A value that s already has keeps its name.
+func (s Set) Insert(name, value string) {
 	if value == "" || slices.Contains(slices.Collect(maps.Values(s)), value) {
 		return
 	}

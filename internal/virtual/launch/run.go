@@ -19,6 +19,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/child"
 	"senkei/internal/base/errmark"
+	"senkei/internal/base/redact"
 	"senkei/internal/check/nodedata"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
@@ -299,21 +300,18 @@ func (b *Build) saveData(data nodedata.Dirs, dir harness.Dir) {
 		return
 	}
 	if t, err := dir.ReadTest(); err == nil && !t.Interrupted && !t.Ended.IsZero() {
-		nodedata.Save(string(dir), data, t.Nodes, b.withheldData(t))
+		nodedata.Save(string(dir), data, t.Nodes, nodedata.NewWithheld(b.system.Secrets(), t.System, t.GivenFiles))
 	}
 }
 
-func (b *Build) withheldData(t harness.Test) nodedata.Withheld {
-	return nodedata.NewWithheld(b.system.Secrets(), t.System, t.GivenFiles)
-}
-
-// CopyRun copies a run from [Build.TempRun] to a directory in which it is to be judged and kept.
-func (b *Build) CopyRun(temporary, dir harness.Dir) error {
+// CopyRun copies a run from [Build.TempRun] to a directory in which it is to be judged and kept. It leaves out the
+// nodes' files that hold secrets.
+func CopyRun(temporary, dir harness.Dir, secrets *redact.Redactor) error {
 	t, err := temporary.ReadTest()
 	if err != nil {
 		return err
 	}
-	nodedata.Unpark(string(temporary), string(dir), t.Nodes, b.withheldData(t))
+	nodedata.Unpark(string(temporary), string(dir), t.Nodes, nodedata.NewWithheld(secrets, t.System, t.GivenFiles))
 	return os.CopyFS(string(dir), os.DirFS(string(temporary)))
 }
 

@@ -79,7 +79,7 @@ func (s *Runner) moveToStore(r *experiment.Run) error {
 	if err != nil {
 		return err
 	}
-	if err := s.build.CopyRun(r.Dir, dir); err != nil {
+	if err := launch.CopyRun(r.Dir, dir, s.system.Secrets()); err != nil {
 		_ = os.RemoveAll(string(dir)) // half a run would only mislead
 		return fmt.Errorf("keep the run: %w", err)
 	}
