@@ -60,6 +60,7 @@ func (f *flags) define(set *pflag.FlagSet) {
 		"name of the cluster; nodes of different clusters refuse each other")
 	set.StringSliceVar(&f.peers, "peers", nil,
 		"n1=host:7000,n2=host:7000,...: the founders of a new cluster, this node too, the same for each of them; "+
+			"the cluster serves once all have started; "+
 			"on later starts, these addresses override the cluster's own, but add or remove no member")
 	set.StringSliceVar(&f.join, "join", nil,
 		"client host:port,... of members of a running cluster, which are asked to add this node")

@@ -266,8 +266,8 @@ func (o *operator) growByPeers(victim *node) {
 	usual := victim.args
 	victim.kill()
 	victim.args = n.args
-	victim.start()
-	o.requireRefusal(n, "different clusters", o.nodes)
+	victim.start() // it exits, unless the members have changed before
+	o.requireRefusal(n, "different clusters", o.others(victim))
 
 	victim.kill()
 	victim.args = usual

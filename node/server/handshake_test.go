@@ -57,9 +57,11 @@ func TestFoundersMeetOnceTheClusterNameIsCorrected(t *testing.T) {
 				v.adjust = func(cfg *Config) {
 					cfg.Disks, cfg.Cluster = openDisks(t, dirs[cfg.Replica.ID]), cmp.Or(names[cfg.Replica.ID], "prod")
 				}
-				servers := v.startAll()
-				require.Nil(t, servers[0].put("x"))
-				clusterID := servers[0].ClusterID()
+				var servers []virtualServer
+				for _, id := range v.names {
+					servers = append(servers, v.start(id, newVirtualDisk()))
+				}
+				advanceTime(3 * time.Second)
 
 				clear(names)
 				for i, s := range servers {
@@ -71,8 +73,9 @@ func TestFoundersMeetOnceTheClusterNameIsCorrected(t *testing.T) {
 				advanceTime(3 * time.Second)
 
 				for _, s := range servers {
-					require.True(t, s.holds(t, "x"))
-					require.Equal(t, clusterID, s.ClusterID())
+					require.NotEqual(t, raft.None, s.is().Leader)
+					require.Equal(t, servers[0].is().Leader, s.is().Leader)
+					require.Equal(t, servers[0].ClusterID(), s.ClusterID())
 				}
 			})
 		})

@@ -149,6 +149,9 @@ func (s *Server) execute(effects []replica.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case replica.Send:
+			if s.withhold(e) {
+				continue
+			}
 			if e.Message != nil {
 				s.peers.Send(e.To, e.Data)
 			} else {

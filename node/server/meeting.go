@@ -140,7 +140,7 @@ func (m meeting) isWitnessBeforeAnyData() bool {
 	}
 
 	// Wait for the word of a leader if possible, because one leftover server does not lead. A founder cannot wait if
-	// it might serve first: alone, or with other wiped founders of the peer's cluster.
+	// it might serve first, alone, or if the peer's cluster may have lost the majority that could elect a leader.
 	isFellowFounder := m.status.Configuration.Voters() > 0 && !m.ours.disagreesOnCluster(m.theirs)
 	return m.peerLeads || isFellowFounder || isSoleFounder(m.status)
 }

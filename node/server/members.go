@@ -11,7 +11,7 @@ import (
 )
 
 // This file handles differences between the members in a server's Config and those in its log. The log decides, except
-// for the address of a cluster's only member.
+// for the address of a cluster's only member. founders.go has the rules for a cluster that still has its founders.
 
 // advertised returns this server as the others should list it.
 func (s *Server) advertised() raft.Server {
@@ -43,19 +43,6 @@ func (s *Server) moveIfAlone(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// warnOfOtherFounders logs if Config.Bootstrap names other servers than the cluster has had since its founding. That
-// happens to a compose file that is written again for another number of nodes, because its volumes stay.
-func (s *Server) warnOfOtherFounders(status replica.Status) {
-	named := s.cfg.Bootstrap.Servers
-	isSame := slices.EqualFunc(named, status.Configuration.Servers, func(a, b raft.Server) bool { return a.ID == b.ID })
-	if len(named) == 0 || isSame || !hasFoundingConfiguration(&status) {
-		return
-	}
-	s.log.Warn("--peers does not change the members of the cluster in this directory, which still needs a majority of them: "+
-		"restore --peers, or give all nodes new directories (with Compose, `down -v` deletes the data; see senkei compose --help)",
-		"members", status.Configuration, "peers", s.cfg.Bootstrap)
 }
 
 // warnOfOverrides logs where Config.PeerAddrs differs from the cluster's configuration. An operator may expect that an

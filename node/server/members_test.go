@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -211,21 +210,6 @@ func TestAMemberOfALargerClusterDoesNotMoveByItself(t *testing.T) {
 			for _, s := range all {
 				require.Equal(t, want, s.is().Configuration)
 			}
-		})
-	}
-}
-
-func TestAServerWarnsOfAnotherNumberOfFounders(t *testing.T) {
-	for _, size := range []int{1, 3, 5} {
-		runVirtual(t, 3, func(t *testing.T, v *virtualCluster) {
-			old := v.start("n1", newVirtualDisk())
-			require.NoError(t, old.stop())
-
-			var log lines
-			v.names = []raft.ID{"n1", "n2", "n3", "n4", "n5"}[:size]
-			v.adjust = func(cfg *Config) { cfg.Log = log.logger() }
-			v.start("n1", old.store)
-			require.Equal(t, size != 3, strings.Contains(log.String(), "down -v"))
 		})
 	}
 }

@@ -23,8 +23,9 @@ import (
 // Config describes one node. The server takes ownership of the listeners and the storage, and closes them.
 type Config struct {
 	Replica replica.Config
-	// Bootstrap is a new cluster's initial configuration, which must be the same on all members. It is used only if the
-	// storage is empty. If both the storage and Bootstrap are empty, the node waits to be added to a cluster.
+	// Bootstrap is a new cluster's initial configuration, which must be the same on all members. It is stored only if the
+	// storage is empty. If both the storage and Bootstrap are empty, the node waits to be added to a cluster. Until the
+	// members change, later starts must name the same servers, or none.
 	Bootstrap raft.Configuration
 	// PeerAddrs overrides the configuration's addresses (host:port) for dialling servers.
 	PeerAddrs     map[raft.ID]string
@@ -71,6 +72,8 @@ type Server struct {
 	waiting map[uint64]chan<- replica.Reply // by Request.ID
 	lastID  uint64
 	writes  []replica.Effect // scratch space for Server.execute
+
+	reportedMissing []raft.ID // the founders that Server.withhold last logged
 }
 
 // New loads the storage and starts listening for peers. Clients are served once Run is called.
@@ -125,7 +128,6 @@ func (s *Server) start() error {
 	s.disk = newDiskWriter(s.cfg.Storage, s.metrics)
 	s.trace = newTrace(s.cfg.Trace, s.log)
 	s.updatePeers()
-	s.warnOfOtherFounders(status)
 	s.warnOfOverrides(status.Configuration)
 	s.httpServer = api.NewServer(api.NewHandler(s,
 		api.HandlerOptions{Metrics: s.metrics.handler(), Token: s.cfg.Token, Version: s.cfg.Version}), s.log)
@@ -191,7 +193,8 @@ func (s *Server) loadIdentity(found replica.Disk) error {
 }
 
 // Run serves clients and peers until ctx ends, and then stops cleanly and returns nil. It returns early with
-// an error if the disk or the client listener fails, or if the server finds that it has lost data.
+// an error if the disk or the client listener fails, if the server finds that it has lost data, or if Config.Bootstrap
+// contradicts the cluster's founders.
 //
 // Run may be called only once, and closes everything before it returns.
 func (s *Server) Run(ctx context.Context) error {
@@ -200,9 +203,8 @@ func (s *Server) Run(ctx context.Context) error {
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		s.moveIfAlone(running) // first, because servers join through the client port
-		if err := s.httpServer.Serve(s.cfg.Clients); !errors.Is(err, http.ErrServerClosed) {
-			stop(fmt.Errorf("serve clients: %w", err))
+		if err := s.serveClients(running); err != nil {
+			stop(err)
 		}
 	})
 	serving.Go(func() { s.watchRemoval(running) })
@@ -226,6 +228,20 @@ func (s *Server) Run(ctx context.Context) error {
 		s.log.Info("stopped", "after", time.Since(s.startedAt).Round(time.Millisecond))
 	}
 	return err
+}
+
+// serveClients serves the client port until the HTTP server is shut down, and closes the listener.
+func (s *Server) serveClients(ctx context.Context) error {
+	if err := s.checkFounders(ctx); err != nil {
+		return errors.Join(err, s.cfg.Clients.Close())
+	}
+	s.moveIfAlone(ctx) // before serving, because servers join through the client port
+
+	err := s.httpServer.Serve(s.cfg.Clients)
+	if errors.Is(err, http.ErrServerClosed) {
+		return nil
+	}
+	return fmt.Errorf("serve clients: %w", err)
 }
 
 // handOver transfers the leadership to another node if this node is the leader, so that the cluster need not wait for
