@@ -74,7 +74,7 @@ func (s *Server) checkFounders(ctx context.Context) error {
 
 		// The members may have changed while this server was down, unless it was the only one.
 		if isSoleFounder(status) || time.Now().After(deadline) {
-			return otherFoundersError(s.cfg.Bootstrap, status.Configuration)
+			return otherFoundersError(s.cfg.Bootstrap, status)
 		}
 		select {
 		case <-time.After(s.cfg.Replica.HeartbeatInterval):
@@ -93,9 +93,19 @@ func contradictsFounders(named raft.Configuration, status *replica.Status) bool 
 	return !slices.EqualFunc(named.Servers, status.Configuration.Servers, hasSameID)
 }
 
-func otherFoundersError(named, founders raft.Configuration) error {
-	return fmt.Errorf("--peers names [%s], but this directory belongs to a cluster of [%s], and --peers adds and removes "+
-		"no member. The data is intact: restore --peers (with Compose: senkei compose --nodes %d), and then change the "+
-		"members with --join and DELETE /members. To begin an empty cluster instead, give all nodes new directories "+
-		"(with Compose, see senkei compose --help)", named, founders, len(founders.Servers))
+// otherFoundersError tells the operator how to resolve a contradiction between "named" and a server's founders.
+func otherFoundersError(named raft.Configuration, status *replica.Status) error {
+	founders := status.Configuration
+	remedy := fmt.Sprintf("The data is intact: restore --peers (with Compose: senkei compose --nodes %d), "+
+		"and then change the members with --join and DELETE /members", len(founders.Servers))
+
+	// Such a directory may be left over from an earlier edit, so its founders need not be the ones with the data.
+	if !hasSeenElection(status) {
+		remedy = "This node has stored no data yet: restore the --peers with which the cluster last served"
+	}
+
+	return fmt.Errorf("--peers names [%s], but this directory belongs to a cluster of [%s], "+
+		"and --peers adds and removes no member. %s. "+
+		"To begin an empty cluster instead, give all nodes new directories (with Compose, see senkei compose --help)",
+		named, founders, remedy)
 }

@@ -110,6 +110,18 @@ func TestOtherFoundersServeNothingAndSpareTheData(t *testing.T) {
 	}
 }
 
+func TestOnlyAServerWithDataNamesTheSizeToRestore(t *testing.T) {
+	runMachines(t, 1, func(t *testing.T, m *machines) {
+		for _, size := range []int{1, 3, 5} {
+			m.names = firstNames(size)
+			m.boot(m.names...)
+			m.halt(m.names...)
+		}
+		require.ErrorContains(t, m.servers["n1"].stop(), "senkei compose --nodes 1")
+		require.ErrorContains(t, m.servers["n2"].stop(), "has stored no data")
+	})
+}
+
 func TestNewServersFoundNoClusterBesideAnyRunningOne(t *testing.T) {
 	for _, sole := range firstNames(3) {
 		runMachines(t, 0, func(t *testing.T, m *machines) {
