@@ -28,8 +28,10 @@ func composeCommand() *cobra.Command {
 Dockerfile in a checkout of Senkei; then docker compose up -d --build starts them, docker compose logs node1 -f
 follows one and docker compose down removes them.
 
-Their data stays in volumes, and with it the size of their cluster. Before you start another number of nodes,
-remove all earlier nodes and their data:
+Their data stays in volumes, and with it the size of their cluster. Another number of nodes refuses to serve,
+and the earlier number finds its data again. A file that you have edited is never replaced.
+
+To begin an empty cluster of any size, remove all earlier nodes and their data:
 
   ` + composeReset,
 		Args: cli.UsageArgs(cobra.NoArgs),
@@ -44,7 +46,10 @@ remove all earlier nodes and their data:
 				return usage.Wrap(err)
 			}
 
-			earlier := composedNodes(file.Path)
+			earlier, err := composedNodes(file.Path)
+			if err != nil {
+				return err
+			}
 			if err := file.Write(cmd.Context(), func(w io.Writer) error {
 				return compose.Write(w, nodes)
 			}); err != nil {
@@ -53,10 +58,10 @@ remove all earlier nodes and their data:
 
 			text := fmt.Sprintf("%s describes %s\n", file.Path, textfmt.Count(nodes, "node"))
 			if earlier != 0 && earlier != nodes {
-				text += fmt.Sprintf("It described %d before. If you started that cluster, its volumes will not work for this one.\n"+
-					"Delete them first, with their data, in the file's folder:\n  %s\n", earlier, composeReset)
+				text += fmt.Sprintf("It described %d before. If you started that cluster, this one will refuse to serve from its volumes.\n"+
+					"Go back with --nodes %[1]d, or delete them with their data, in the file's folder:\n  %[2]s\n", earlier, composeReset)
 			}
-			_, err := io.WriteString(cmd.OutOrStdout(), text)
+			_, err = io.WriteString(cmd.OutOrStdout(), text)
 			return err
 		},
 	}
@@ -65,14 +70,22 @@ remove all earlier nodes and their data:
 	return cmd
 }
 
-// composedNodes returns the number of nodes in a file that this command wrote, or 0 if there is no such file.
-func composedNodes(path string) (nodes int) {
+// composedNodes returns the number of nodes in the file that is about to be replaced, or 0 if there is none. It returns
+// an error if somebody has edited the file.
+func composedNodes(path string) (int, error) {
 	// Reading a pipe or a terminal would block.
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return 0
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return 0, nil
 	}
 
-	text, _ := os.ReadFile(path)
-	_, _ = fmt.Sscanf(string(text), "# %d senkei nodes", &nodes)
-	return nodes
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	nodes, isUnedited := compose.Recognize(text)
+	if !isUnedited {
+		return 0, usage.Errorf("--output %s: this file was edited after Senkei wrote it; move it away or name another, "+
+			"and keep your changes in docker-compose.override.yml", path)
+	}
+	return nodes, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -17,4 +18,18 @@ func TestComposeTellsOfTheVolumesWhenTheSizeChanges(t *testing.T) {
 	// The file has the same advice, for whoever redirects the output.
 	olderSpelling := strings.Replace(composeReset, "docker compose", "docker-compose", 1)
 	require.Contains(t, requireExit(t, 0, "compose", "-o", "-"), olderSpelling)
+}
+
+func TestComposeKeepsAnEditedFile(t *testing.T) {
+	t.Chdir(t.TempDir())
+	edited := requireExit(t, 0, "compose", "-o", "-") + "# mine\n"
+	require.NoError(t, os.WriteFile("docker-compose.yml", []byte(edited), 0o644))
+
+	code, _, stderr := senkei("compose", "--nodes", "3")
+	require.Equal(t, 254, code)
+	require.Contains(t, stderr, "was edited")
+
+	kept, err := os.ReadFile("docker-compose.yml")
+	require.NoError(t, err)
+	require.Equal(t, edited, string(kept))
 }

@@ -1,7 +1,8 @@
 package compose
 
 import (
-	_ "embed"
+	"bytes"
+	"embed"
 	"fmt"
 	"io"
 	"runtime"
@@ -16,13 +17,17 @@ const MaxNodes = 9
 // later.
 const Mark = `written by "senkei compose"`
 
-// templateText works with "docker compose", and with docker-compose 1.27 or later. It omits the format version,
-// which "docker compose" warns about and docker-compose does not need.
+// templateFiles holds the current template, and those of the releases that it replaced. Before you change a released
+// template, copy it to the folder "earlier", so that [Recognize] still knows its output.
 //
-//go:embed docker-compose.yml.tmpl
-var templateText string
+//go:embed docker-compose.yml.tmpl earlier/*.tmpl
+var templateFiles embed.FS
 
-var composeTemplate = template.Must(template.New("docker-compose.yml").Parse(templateText))
+var templates = template.Must(template.ParseFS(templateFiles, "*.tmpl", "earlier/*.tmpl"))
+
+// currentTemplate works with "docker compose", and with docker-compose 1.29. It omits the format version, which
+// "docker compose" warns about and docker-compose does not need.
+const currentTemplate = "docker-compose.yml.tmpl"
 
 type node struct {
 	Name string
@@ -44,6 +49,29 @@ func Write(w io.Writer, nodes int) error {
 	if nodes < 1 || nodes > MaxNodes {
 		return fmt.Errorf("a compose file takes 1 to %d nodes, not %d", MaxNodes, nodes)
 	}
+	return render(w, templates.Lookup(currentTemplate), nodes, binarySuffix())
+}
+
+// Recognize reports whether text is exactly a file that [Write] produced, in any release and on any system. If so, it
+// returns the file's number of nodes.
+func Recognize(text []byte) (nodes int, isUnedited bool) {
+	if _, err := fmt.Sscanf(string(text), "# %d senkei nodes", &nodes); err != nil || nodes < 1 || nodes > MaxNodes {
+		return 0, false
+	}
+
+	for _, t := range templates.Templates() {
+		for _, suffix := range []string{"", "-linux-amd64", "-linux-arm64", binarySuffix()} {
+			var written bytes.Buffer
+			if err := render(&written, t, nodes, suffix); err == nil && bytes.Equal(written.Bytes(), text) {
+				return nodes, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// render executes a template for the given number of nodes, and a result of [binarySuffix].
+func render(w io.Writer, t *template.Template, nodes int, suffix string) error {
 	var all []node
 	var peers []string
 	for i := 1; i <= nodes; i++ {
@@ -51,8 +79,8 @@ func Write(w io.Writer, nodes int) error {
 		all = append(all, n)
 		peers = append(peers, fmt.Sprintf("%s=%s:7000", n.Name, n.Name))
 	}
-	return composeTemplate.Execute(w, struct {
+	return t.Execute(w, struct {
 		Nodes     []node
 		Peers, On string
-	}{all, strings.Join(peers, ","), binarySuffix()})
+	}{all, strings.Join(peers, ","), suffix})
 }

@@ -72,6 +72,35 @@ func TestOtherSizesAreRefused(t *testing.T) {
 	}
 }
 
+func TestOnlyUneditedFilesAreRecognized(t *testing.T) {
+	files := map[string]int{}
+	for nodes := 1; nodes <= compose.MaxNodes; nodes++ {
+		files[string(composeFile(t, nodes))] = nodes
+	}
+	for name, nodes := range map[string]int{"release-1.yml": 1, "release-2-on-a-mac.yml": 2, "release-9.yml": 3} {
+		text, err := os.ReadFile(filepath.Join("testdata", name))
+		require.NoError(t, err)
+		files[string(text)] = nodes
+	}
+
+	for text, want := range files {
+		nodes, isUnedited := compose.Recognize([]byte(text))
+		require.True(t, isUnedited, text)
+		require.Equal(t, want, nodes)
+
+		for _, edited := range []string{
+			text + "# mine\n",
+			text[:len(text)/2],
+			strings.Replace(text, "8001:", "9001:", 1),
+			strings.Replace(text, "      - --data", "      - --lease-reads\n      - --data", 1),
+			strings.Replace(text, "# ", "# 9999999999", 1),
+		} {
+			_, isUnedited := compose.Recognize([]byte(edited))
+			require.False(t, isUnedited, edited)
+		}
+	}
+}
+
 // Both generations of the compose tool must accept the file, if they are installed.
 func TestTheComposeToolsAcceptTheFile(t *testing.T) {
 	testlevel.Slow(t, testlevel.Containers)
