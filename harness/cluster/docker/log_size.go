@@ -1,11 +1,14 @@
 package docker
 
 import (
+	"context"
 	"io"
 	"strconv"
 
 	"github.com/docker/docker/api/types/container"
+	"github.com/docker/docker/client"
 
+	"senkei/internal/base/dockerapi"
 	"senkei/internal/harness/nodelog"
 )
 
@@ -17,13 +20,31 @@ const (
 	wholeLogBytesMax = (logFiles - 1) * logFileBytes
 )
 
+// endlessLogBytes is a size that no log reaches. Without a size, Podman would take one from its configuration.
+const endlessLogBytes int64 = 1e15
+
 // logConfig selects a log driver from which a program's log can be read back. The daemon's default driver may not
 // support that.
 func logConfig() container.LogConfig {
-	return container.LogConfig{
-		Type:   "json-file",
-		Config: map[string]string{"max-size": strconv.Itoa(logFileBytes), "max-file": strconv.Itoa(logFiles)},
+	rotates, _ := daemonRotatesLogs()
+	return container.LogConfig{Type: "json-file", Config: logOptions(rotates)}
+}
+
+// logOptions limits a log's size only if the daemon rotates its files. Podman ignores max-file, and empties its only file
+// at max-size. A log of any length might then have lost lines, and nothing would show it.
+func logOptions(rotates bool) map[string]string {
+	if !rotates {
+		return map[string]string{"max-size": strconv.FormatInt(endlessLogBytes, 10)}
 	}
+	return map[string]string{"max-size": strconv.Itoa(logFileBytes), "max-file": strconv.Itoa(logFiles)}
+}
+
+var daemonRotatesLogs = oncePerDaemon(probeLogRotation)
+
+// probeLogRotation reports whether the daemon is known to keep several files of a log.
+func probeLogRotation(ctx context.Context, cli *client.Client) bool {
+	info, err := dockerapi.ReadInfo(ctx, cli)
+	return err == nil && !info.IsPodman()
 }
 
 // droppedNotice ends a log that may have lost its beginning. It leaves the run unknown.

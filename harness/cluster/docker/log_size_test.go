@@ -3,6 +3,7 @@ package docker
 import (
 	"encoding/json"
 	"io"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -26,5 +27,20 @@ func TestALogThatMayHaveLostAFileSaysSo(t *testing.T) {
 		}
 		require.Equal(t, strings.Repeat(message, 80), copyOf(80))
 		require.Equal(t, strings.Repeat(message, 100)+droppedNotice, copyOf(100))
+	}
+}
+
+func TestOnlyADaemonThatRotatesLogsMayDropLines(t *testing.T) {
+	endless := map[string]string{"max-size": "1000000000000000"}
+	for name, daemon := range map[string]struct {
+		info string
+		want map[string]string
+	}{
+		"Docker":  {`{}`, map[string]string{"max-size": "160000000", "max-file": "3"}},
+		"Podman":  {`{"Rootless":false}`, endless},
+		"unknown": {`no answer`, endless},
+	} {
+		cli := connect(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, daemon.info) })
+		require.Equal(t, daemon.want, logOptions(probeLogRotation(t.Context(), cli)), name)
 	}
 }
