@@ -42,7 +42,7 @@ func TestOnARealCluster(t *testing.T) {
 	}
 
 	job, err := NewJob(c, campaign.AllNumbers(c), Options{
-		Image: "senkei/accident", Pods: 2, CPU: resource.MustParse("900m"), Memory: resource.MustParse("1Gi"),
+		Image: "localhost/senkei/accident", Pods: 2, CPU: resource.MustParse("900m"), Memory: resource.MustParse("1Gi"),
 	})
 	require.NoError(t, err)
 	own := &job.Spec.Template.Spec.Containers[0]

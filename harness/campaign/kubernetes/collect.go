@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -33,6 +34,9 @@ type collector struct {
 	failures  map[int][]string  // the reasons why pods failed, by index
 	tries     map[types.UID]int // failed reads of each pod's log; at logReadsMax the pod is ignored
 	stuck     string            // the last reported reason why a pod cannot start
+
+	lastActive     time.Time // when the Job last had a pod, or when the collector began
+	isIdleReported bool      // the user knows that the Job has had no pod since lastActive
 }
 
 // errJobDeleted means that someone deleted the Job, which cancels the campaign.
@@ -40,6 +44,9 @@ var errJobDeleted = errors.New("the Job was removed")
 
 // logReadsMax is the number of attempts to read a result from a finished pod's log.
 const logReadsMax = 10
+
+// idleMax is how long a Job may be without pods before the collector says so.
+const idleMax = 10 * time.Second
 
 // messageRunesMax limits the length of a pod's status message when the collector quotes it.
 const messageRunesMax = 120
@@ -51,6 +58,8 @@ func (c *collector) collect(ctx context.Context, job *batchv1.Job) (err error) {
 	if err != nil {
 		return err
 	}
+
+	c.lastActive = time.Now()
 	for {
 		// Fetch the Job's status before listing its pods. If the status says that the Job has finished, no
 		// pod can start later, so the list is complete.
@@ -74,10 +83,22 @@ func (c *collector) collect(ctx context.Context, job *batchv1.Job) (err error) {
 		if all && isJobFinished(now) {
 			return nil
 		}
+		c.reportIfIdle(job)
 		if err := sleepUntilNextPoll(ctx); err != nil {
 			return err
 		}
 	}
+}
+
+// reportIfIdle tells the user once that the Job has had no pods for idleMax. If a quota or an admission policy refuses the
+// pods, Kubernetes keeps trying. It gives the reason only in an event, which Senkei may lack the right to read.
+func (c *collector) reportIfIdle(job *batchv1.Job) {
+	if c.isIdleReported || time.Since(c.lastActive) < idleMax {
+		return
+	}
+	c.isIdleReported = true
+	c.Tell(fmt.Sprintf("the Job has no pods, which a quota or a policy may refuse; see kubectl describe job %s -n %s",
+		job.Name, c.Namespace))
 }
 
 // isJobFinished reports whether a Job has completed or failed, so that it starts no more pods.
@@ -105,8 +126,12 @@ func (c *collector) pollPods(ctx context.Context, job *batchv1.Job) (all bool, e
 	var done []corev1.Pod
 	for _, pod := range list.Items {
 		i, why := completionIndex(&pod), failureReason(&pod)
+		if i < 0 || i >= len(c.numbers) || c.tries[pod.UID] >= logReadsMax {
+			continue
+		}
+
+		c.lastActive, c.isIdleReported = time.Now(), false
 		switch {
-		case i < 0 || i >= len(c.numbers) || c.tries[pod.UID] >= logReadsMax:
 		case !isPodFinished(&pod):
 			if what := pendingReason(&pod); what != "" && what != c.stuck {
 				c.stuck = what

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -38,7 +39,7 @@ const (
 
 // Options configures the pods of a campaign.
 type Options struct {
-	Image  string
+	Image  string            // campaign.PodImage if empty
 	Pods   int               // maximum number that run at once
 	CPU    resource.Quantity // per pod; CPU and Memory are each both request and limit
 	Memory resource.Quantity
@@ -128,7 +129,7 @@ func podSpec(text string, numbers campaign.Numbers, o Options, labels map[string
 		},
 		Containers: []corev1.Container{{
 			Name:            container,
-			Image:           cmp.Or(o.Image, "senkei/senkei"),
+			Image:           cmp.Or(o.Image, campaign.PodImage),
 			ImagePullPolicy: corev1.PullIfNotPresent,
 			// Pass --jobs, so that Senkei starts one worker process for each CPU in the pod's limit. The
 			// flag's default is runtime.NumCPU, which ignores that limit.
@@ -136,7 +137,7 @@ func podSpec(text string, numbers campaign.Numbers, o Options, labels map[string
 				"campaign", "shard", numbers.String(), "--out", campaign.PodFolder, "--jobs",
 				strconv.FormatInt(o.CPU.Value(), 10),
 			},
-			Env:                      []corev1.EnvVar{{Name: campaign.CampaignVariable, Value: text}},
+			Env:                      []corev1.EnvVar{{Name: campaign.CampaignVariable, Value: escapeVariable(text)}},
 			WorkingDir:               campaign.PodFolder,
 			Resources:                corev1.ResourceRequirements{Requests: resources, Limits: resources},
 			TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
@@ -150,6 +151,13 @@ func podSpec(text string, numbers campaign.Numbers, o Options, labels map[string
 		}},
 	}
 }
+
+// escapeVariable returns the value that makes a container's variable hold text. Kubernetes expands "$(NAME)" in a value,
+// and reduces "$$" to "$".
+func escapeVariable(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+
+// unescapeVariable undoes [escapeVariable].
+func unescapeVariable(value string) string { return strings.ReplaceAll(value, "$$", "$") }
 
 // Write writes a Job as YAML, for kubectl apply.
 func Write(w io.Writer, job *batchv1.Job) error {
@@ -168,7 +176,7 @@ func parseJob(job *batchv1.Job) (text string, numbers campaign.Numbers, err erro
 		numbers, err = campaign.ParseNumbers(all[0].Args[2])
 		for _, v := range all[0].Env {
 			if v.Name == campaign.CampaignVariable && err == nil {
-				return v.Value, numbers, nil
+				return unescapeVariable(v.Value), numbers, nil
 			}
 		}
 	}

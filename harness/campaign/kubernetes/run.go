@@ -139,7 +139,11 @@ func (c *Cluster) deleteJob(ctx context.Context, name string, w Listener) error 
 
 // Find looks up a Job by name, and returns the YAML of the campaign that it runs.
 func (c *Cluster) Find(ctx context.Context, name string) (string, error) {
-	job, err := c.jobs.Get(ctx, name, metav1.GetOptions{})
+	var job *batchv1.Job
+	err := send(ctx, func(ctx context.Context) (err error) {
+		job, err = c.jobs.Get(ctx, name, metav1.GetOptions{})
+		return err
+	})
 	if err != nil {
 		return "", err
 	}
@@ -148,15 +152,27 @@ func (c *Cluster) Find(ctx context.Context, name string) (string, error) {
 	return text, err
 }
 
-// retry calls request with a timeout, and retries transient errors for up to outageMax. It does not retry if the API
-// server has never answered, because the configuration is then probably wrong.
+// send calls request with a timeout. It repeats the request once after a 401, because client-go renews an expired
+// credential only then, and still returns that answer.
+func send(ctx context.Context, request func(context.Context) error) error {
+	attempt := func() error {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return request(ctx)
+	}
+
+	err := attempt()
+	if apierrors.IsUnauthorized(err) {
+		return attempt()
+	}
+	return err
+}
+
+// retry sends a request, and retries transient errors for up to outageMax. It does not retry if the API server has
+// never answered, because the configuration is then probably wrong.
 func (c *Cluster) retry(ctx context.Context, w Listener, request func(context.Context) error) error {
 	for since, reported := time.Now(), false; ; {
-		err := func() error {
-			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-			defer cancel()
-			return request(ctx)
-		}()
+		err := send(ctx, request)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

@@ -191,7 +191,7 @@ func (c *fakeCluster) runJob(a clienttesting.Action) (bool, runtime.Object, erro
 }
 
 func (c *fakeCluster) run(ctx context.Context) error {
-	options := Options{Image: "senkei/senkei", Pods: 2, CPU: resource.MustParse("1"), Memory: resource.MustParse("1Gi")}
+	options := Options{Pods: 2, CPU: resource.MustParse("1"), Memory: resource.MustParse("1Gi")}
 	return c.cluster.Run(ctx, c.campaign, c.missing(), options, c.like, Listener{
 		Ended: func(r campaign.Result) error {
 			c.told[r.Done[0].Number] = append(c.told[r.Done[0].Number], r)
@@ -312,6 +312,55 @@ func TestDeletedJobIsNotRecreated(t *testing.T) {
 		require.Len(t, w.said, 2, "what pods wait for is told once")
 		golden.Says(t, w.said)
 	})
+}
+
+func TestAJobWithoutPodsIsReportedOnce(t *testing.T) {
+	for _, hasPods := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newFakeCluster(t, 1)
+			w.ended, w.waits = false, "Insufficient memory."
+			w.attempts[1] = []attempt{{gone: !hasPods}}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			defer cancel()
+
+			require.ErrorIs(t, w.run(ctx), context.DeadlineExceeded)
+			require.Len(t, w.said, 1)
+			require.Equal(t, !hasPods, strings.Contains(w.said[0], "kubectl describe job "+campaign.JobName(w.campaign)))
+		})
+	}
+}
+
+func TestAnExpiredCredentialCostsOneRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for expiresAt := 1; expiresAt <= 6; expiresAt++ { // each request of a run in turn
+			w := newFakeCluster(t, 1)
+			asked := 0
+			w.away = func() error {
+				if asked++; asked == expiresAt {
+					return apierrors.NewUnauthorized("expired")
+				}
+				return nil
+			}
+			require.NoError(t, w.run(t.Context()))
+			require.Empty(t, w.missing())
+			w.requireEmpty()
+		}
+
+		w := newFakeCluster(t, 1)
+		w.away = func() error { return apierrors.NewUnauthorized("revoked") }
+		require.True(t, apierrors.IsUnauthorized(w.run(t.Context())))
+	})
+}
+
+func TestDollarSignsReachThePodsAndComeBack(t *testing.T) {
+	const text = "a $ b $$ c $(HOME) $$$"
+	job := &batchv1.Job{}
+	job.Spec.Template.Spec = podSpec(text, campaign.Numbers{1}, Options{}, nil)
+	require.Equal(t, "a $$ b $$$$ c $$(HOME) $$$$$$", job.Spec.Template.Spec.Containers[0].Env[0].Value)
+
+	parsed, _, err := parseJob(job)
+	require.NoError(t, err)
+	require.Equal(t, text, parsed)
 }
 
 func TestBadPodLogAffectsOnlyItsShard(t *testing.T) {

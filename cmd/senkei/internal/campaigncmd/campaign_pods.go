@@ -27,7 +27,8 @@ type podFlags struct {
 }
 
 func (f *podFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&f.image, "image", "senkei/senkei", "what the pods run; in a checkout of Senkei, make image-farm builds it")
+	flags.StringVar(&f.image, "image", campaign.PodImage,
+		"what the pods run; in a checkout of Senkei, make image-farm builds it")
 	flags.IntVar(&f.pods, "pods", 10, "how many pods run at the same time")
 	flags.StringVar(&f.cpu, "pod-cpu", "1", "how many processors a pod gets")
 	flags.StringVar(&f.memory, "pod-memory", "1Gi", "how much memory a pod gets")

@@ -1,3 +1,3 @@
-FROM senkei/senkei
+FROM localhost/senkei/senkei
 COPY accident /accident
 ENTRYPOINT ["/accident"]
