@@ -90,21 +90,21 @@ install: ## install senkei with completions, man pages and licences (PREFIX=/usr
 		go run ./internal/dev/install --version $(VERSION) --prefix "$(INSTALLED)"
 	@echo "Installed $(INSTALLED)/bin/senkei"
 
-image: build ## build the images senkei/node and senkei/agent
-	$(PROGRESS) "the image senkei/node" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target node -t senkei/node .
-	$(PROGRESS) "the image senkei/agent" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target agent -t senkei/agent .
+image: build ## build the images localhost/senkei/node and localhost/senkei/agent
+	$(PROGRESS) "the image localhost/senkei/node" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target node -t localhost/senkei/node .
+	$(PROGRESS) "the image localhost/senkei/agent" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) --target agent -t localhost/senkei/agent .
 
 CAMPAIGN ?=
-image-farm: build ## build the image senkei/senkei for pods (CAMPAIGN=FILE adds the built-in bugs that it names)
+image-farm: build ## build the image localhost/senkei/senkei for pods (CAMPAIGN=FILE adds the built-in bugs that it names)
 	$(if $(CROSS),$(PROGRESS) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
 	$(if $(CAMPAIGN),$(PROGRESS) "a senkei with the bugs of $(CAMPAIGN)" bin/senkei campaign prepare $(CAMPAIGN) $(if $(CROSS),--linux -o bin/linux))
-	$(PROGRESS) "the image senkei/senkei" env DOCKER_BUILDKIT=0 docker build -q $(if $(CROSS),--build-arg BIN=bin/linux) --target senkei -t senkei/senkei .
+	$(PROGRESS) "the image localhost/senkei/senkei" env DOCKER_BUILDKIT=0 docker build -q $(if $(CROSS),--build-arg BIN=bin/linux) --target senkei -t localhost/senkei/senkei .
 
 GO_IMAGE ?= golang:$(patsubst go%,%,$(shell go env GOVERSION))
-image-go: build ## build the image senkei/go, which simulates Go stores without privileges (GO_IMAGE=golang:VERSION)
+image-go: build ## build the image localhost/senkei/go, which simulates Go stores without privileges (GO_IMAGE=golang:VERSION)
 	$(if $(CROSS),$(PROGRESS) bin/linux env GOOS=linux $(BUILD) bin/linux/ ./cmd/senkei ./cmd/senkei-node)
-	$(PROGRESS) "the image senkei/go" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) \
-		$(if $(CROSS),--build-arg BIN=bin/linux) --build-arg GO_IMAGE=$(GO_IMAGE) --target go -t senkei/go .
+	$(PROGRESS) "the image localhost/senkei/go" env DOCKER_BUILDKIT=0 docker build -q --build-arg ON=$(CROSS) \
+		$(if $(CROSS),--build-arg BIN=bin/linux) --build-arg GO_IMAGE=$(GO_IMAGE) --target go -t localhost/senkei/go .
 
 clean: ## remove what was built; recorded runs stay
 	rm -rf bin

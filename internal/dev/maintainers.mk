@@ -120,8 +120,8 @@ TRIALS ?= TestOnARealCluster|TestLiveRunsInPods|TestWhatPodsCost
 test-kubernetes: CAMPAIGN = $(TRIAL)/trial.yaml
 test-kubernetes: image-farm ## run a campaign whose pods fail, on a real cluster (KUBECONFIG LOAD)
 	go build -ldflags='-s -w' -o $(TRIAL)/accident/accident ./$(TRIAL)/accident
-	DOCKER_BUILDKIT=0 docker build -q -t senkei/accident $(TRIAL)/accident && rm $(TRIAL)/accident/accident
-	for image in senkei accident; do $(LOAD) senkei/$$image || exit 1; done
+	DOCKER_BUILDKIT=0 docker build -q -t localhost/senkei/accident $(TRIAL)/accident && rm $(TRIAL)/accident/accident
+	for image in senkei accident; do $(LOAD) localhost/senkei/$$image || exit 1; done
 	SENKEI_KUBERNETES=1 go test -count=1 -timeout 2h -v -run "$(TRIALS)" ./harness/campaign/kubernetes
 
 bugs: build ## look for every bug of the catalogue in simulated nodes, and write node/bugs/catalogue.md (SEEDS=1-1000)

@@ -34,10 +34,10 @@ import (
 // recipe keeps its tag. For that to work, the same files must always give the same archive.
 
 const (
-	agentImage   = "senkei/agent"
-	packedImage  = "senkei/packed"  // images that wrap a binary
-	builtImage   = "senkei/built"   // images built from a folder
-	privateImage = "senkei/private" // images of either kind that hold a private file
+	agentImage   = dockerapi.ImagePrefix + "agent"
+	packedImage  = dockerapi.ImagePrefix + "packed"  // images that wrap a binary
+	builtImage   = dockerapi.ImagePrefix + "built"   // images built from a folder
+	privateImage = dockerapi.ImagePrefix + "private" // images of either kind that hold a private file
 	dockerfile   = "Dockerfile"
 )
 

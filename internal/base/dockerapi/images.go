@@ -22,6 +22,9 @@ import (
 // This file names and builds the images that Senkei makes, and removes old ones.
 
 const (
+	// ImagePrefix begins the name of each image that Senkei makes. A name without a registry would belong to Docker Hub,
+	// where a tool would look for it if the image were missing.
+	ImagePrefix = "localhost/senkei/"
 	// MaxOldImages is the number of older images with the same name that are kept when a new image is made.
 	MaxOldImages = 5
 	// ImageLabel holds the name under which Senkei made an image. An image that a user derives from it inherits the

@@ -26,7 +26,7 @@ import (
 // This file provides the programs that run in the container: the image with Senkei and Go, and Delve.
 
 const (
-	imageName = "senkei/go"
+	imageName = dockerapi.ImagePrefix + "go"
 	// imageStage begins the stage of Senkei's Dockerfile that defines the image.
 	imageStage = "FROM ${GO_IMAGE} AS go\n"
 
