@@ -31,7 +31,7 @@ func runMachines(t *testing.T, founders int, test func(t *testing.T, m *machines
 // firstNames returns n1, n2 and so on.
 func firstNames(count int) []raft.ID { return []raft.ID{"n1", "n2", "n3", "n4", "n5"}[:count] }
 
-// boot starts the servers, and gives them the time to elect a leader or to exit.
+// boot starts the servers, and gives them the time to elect a leader.
 func (m *machines) boot(ids ...raft.ID) {
 	for _, id := range ids {
 		if earlier, isUsed := m.servers[id]; isUsed {
@@ -41,7 +41,7 @@ func (m *machines) boot(ids ...raft.ID) {
 		m.dirs[id] = m.t.TempDir()
 		m.servers[id] = m.start(id, newVirtualDisk())
 	}
-	advanceTime(catchUpWait + 3*time.Second)
+	advanceTime(3 * time.Second)
 }
 
 func (m *machines) halt(ids ...raft.ID) {
@@ -68,13 +68,6 @@ func (m *machines) leader() virtualServer {
 	return leaders[0]
 }
 
-func (m *machines) change(kind raft.ChangeKind, id raft.ID) {
-	m.t.Helper()
-	change := raft.Change{Kind: kind, Server: raft.Server{ID: id, Addr: string(id)}}
-	require.Nil(m.t, m.leader().Do(m.t.Context(), replica.Request{Change: &change}).Err)
-	advanceTime(3 * time.Second)
-}
-
 func TestOtherFoundersServeNothingAndSpareTheData(t *testing.T) {
 	for _, before := range []int{1, 2, 3, 5} {
 		for _, after := range []int{1, 2, 3, 5} {
@@ -94,6 +87,7 @@ func TestOtherFoundersServeNothingAndSpareTheData(t *testing.T) {
 					require.Empty(t, m.leaders())
 
 					m.boot(old...)
+					advanceTime(catchUpWait)
 					require.Empty(t, m.leaders())
 					for _, id := range old {
 						require.ErrorContains(t, m.servers[id].stop(), "--peers adds and removes no member")
@@ -115,6 +109,7 @@ func TestOnlyAServerWithDataNamesTheSizeToRestore(t *testing.T) {
 		for _, size := range []int{1, 3, 5} {
 			m.names = firstNames(size)
 			m.boot(m.names...)
+			advanceTime(catchUpWait)
 			m.halt(m.names...)
 		}
 		require.ErrorContains(t, m.servers["n1"].stop(), "senkei compose --nodes 1")
@@ -188,11 +183,16 @@ func TestAnyPeersAreAcceptedOnceTheMembersHaveChanged(t *testing.T) {
 			runMachines(t, 3, func(t *testing.T, m *machines) {
 				m.boot(firstNames(4)...)
 				m.halt("n3") // its log will still list the founders
-				m.change(raft.AddServer, "n4")
+				advanceTime(3 * time.Second)
+
+				add := raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n4", Addr: "n4"}}
+				require.Nil(t, m.leader().Do(t.Context(), replica.Request{Change: &add}).Err)
+				advanceTime(3 * time.Second)
 				m.halt("n1", "n2", "n4")
 
 				m.names = firstNames(peers)
 				m.boot(firstNames(4)...)
+				advanceTime(catchUpWait)
 				for _, s := range m.servers {
 					require.True(t, s.runs())
 					require.Len(t, s.is().Configuration.Servers, 4)
