@@ -73,6 +73,11 @@ func TestImpostorNodeIsRefused(t *testing.T) {
 			for _, n := range c.nodes {
 				a.secure(n, n.id)
 			}
+			c.start() // a cluster is founded by all its nodes
+			for _, n := range c.nodes {
+				n.stop()
+				n.cmd = nil
+			}
 			honest := c.nodes[2]
 			c.nodes = c.nodes[:2]
 
