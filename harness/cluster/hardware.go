@@ -84,6 +84,8 @@ type DiskFault struct {
 	Delay time.Duration
 	// Percent is the share of the calls that fail under DiskFailing or DiskUnsyncable. Zero means all.
 	Percent int
+	// Crashable is set under DiskStalled if another fault may hold the node down. Cure must then not restart it.
+	Crashable bool
 }
 
 // Disks injects and heals disk faults. A disk has one fault at a time.

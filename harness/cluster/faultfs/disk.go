@@ -42,6 +42,7 @@ type Disk struct {
 	dir         string
 	backingData string // dataDir in liveDir
 	direct      bool   // not mounted; see NewDirect
+	delaysMarks bool   // see DelayMarks
 
 	mountMu sync.Mutex // held while the disk is unmounted, modified offline or mounted
 	server  *fuse.Server
@@ -288,6 +289,10 @@ func (d *Disk) unmount() error {
 	if err := owner.Unmount(d.path(mountDir)); err != nil {
 		return err
 	}
+
+	// The server waits for its handlers, and a fault may still be blocking one, such as that of a probe.
+	d.faults.aborted.Store(true)
+	defer d.faults.aborted.Store(false)
 	d.server.Wait()
 	d.server = nil
 	return nil

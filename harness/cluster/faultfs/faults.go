@@ -42,6 +42,7 @@ type activeFaults struct {
 	dice   rand.PCG // picks the calls that fail; its seed is fixed, so that simulated runs repeat
 
 	suspended atomic.Bool // see Disk.SuspendSlowSyncs
+	aborted   atomic.Bool // the disk has been unmounted, so nobody waits for the blocked calls
 }
 
 // Trouble injects a fault into all later operations on the files whose names match a pattern. The pattern,
@@ -67,8 +68,8 @@ func (d *Disk) Cure(mode cluster.DiskTrouble) {
 	delete(d.faults.byMode, mode)
 }
 
-// SuspendSlowSyncs keeps the program's slow syncs from ending until resume is called. Use it around the kill before a
-// power cut. A kill can take longer than a sync, and the cut would then never interrupt one.
+// SuspendSlowSyncs keeps the calls that a slow or stalled disk holds up from ending, until resume is called. Use it around
+// the kill before a power cut. A kill can take longer than a sync, and the cut would then never interrupt one.
 func (d *Disk) SuspendSlowSyncs() (resume func()) {
 	d.faults.suspended.Store(true)
 	return func() { d.faults.suspended.Store(false) }
@@ -163,9 +164,14 @@ func shortWrite(at, length int64) int64 {
 // before applies the active faults to a FUSE operation on the named files. It blocks on a slow or stalled disk, and
 // returns any injected error.
 func (f *activeFaults) before(ctx context.Context, kind cluster.DiskCall, names ...string) syscall.Errno {
-	c, began := call{kind, names}, time.Now()
-	if errno := blockWhile(ctx, func() bool { return f.blocks(c, time.Since(began)) }); errno != 0 {
-		return errno
+	c := call{kind, names}
+
+	// A request without a caller is the kernel writing back a mapped page. A killed process cannot exit before that has
+	// ended, so it is never held up. The program still waits in the sync that follows.
+	if threadOf(ctx) != 0 {
+		if errno := f.await(ctx, f.holdOf(c)); errno != 0 {
+			return errno
+		}
 	}
 	return f.fails(c)
 }
@@ -173,16 +179,33 @@ func (f *activeFaults) before(ctx context.Context, kind cluster.DiskCall, names 
 // duringSync is like before, for a sync of the named file. If the sync succeeds, finish is called before the program
 // learns of that. Where it can, duringSync returns at once and holds the calling thread instead; see holdThread.
 func (f *activeFaults) duringSync(ctx context.Context, name string, finish func()) syscall.Errno {
-	c, began := call{cluster.CallSync, []string{name}}, time.Now()
-	blocked := func() bool { return f.blocks(c, time.Since(began)) }
-	held := func() bool { return blocked() || f.suspended.Load() }
+	c := call{cluster.CallSync, []string{name}}
+	isHeld := f.holdOf(c)
 	failure := f.fails(c)
-	if failure == 0 && blocked() && holdThread(int(threadOf(ctx)), held, finish) {
+	if failure == 0 && isHeld() && holdThread(int(threadOf(ctx)), isHeld, finish) {
 		return 0
 	}
-	errno := cmp.Or(blockWhile(ctx, blocked), failure)
+	errno := cmp.Or(f.await(ctx, isHeld), failure)
 	if errno == 0 {
 		finish()
+	}
+	return errno
+}
+
+// holdOf returns a function that reports whether a call that begins now is still held up.
+func (f *activeFaults) holdOf(c call) (isHeld func() bool) {
+	if !f.blocks(c, 0) {
+		return func() bool { return false }
+	}
+	began := time.Now()
+	return func() bool { return f.blocks(c, time.Since(began)) || f.suspended.Load() }
+}
+
+// await is blockWhile, but fails the call if the disk is unmounted meanwhile.
+func (f *activeFaults) await(ctx context.Context, isHeld func() bool) syscall.Errno {
+	errno := blockWhile(ctx, func() bool { return isHeld() && !f.aborted.Load() })
+	if errno == 0 && f.aborted.Load() {
+		return syscall.EIO
 	}
 	return errno
 }

@@ -59,26 +59,46 @@ func (f *file) Write(ctx context.Context, data []byte, at int64) (uint32, syscal
 	} else if errno != 0 {
 		return 0, errno
 	}
-	syncs := f.flags&syscall.O_DSYNC != 0 // O_SYNC includes it
-	if syncs {
-		if errno := f.disk.faults.before(ctx, cluster.CallSync, f.name); errno != 0 {
-			return 0, errno
-		}
+
+	n, begun, errno := f.writeLogged(ctx, data, at)
+	if begun == nil {
+		return n, errno
 	}
+
+	finish := func() {
+		f.disk.mu.Lock()
+		defer f.disk.mu.Unlock()
+		f.disk.finishSync(begun)
+	}
+	if mapped { // see activeFaults.before
+		if errno = f.disk.faults.before(ctx, cluster.CallSync, f.name); errno == 0 {
+			finish()
+		}
+		return n, errno
+	}
+
+	errno = f.disk.faults.duringSync(ctx, f.name, finish)
+	if errno == 0 && f.flags&syscall.O_DIRECT == 0 { // after a direct write, the kernel may send no sync
+		f.syncedWrites.Store(thread, true)
+	}
+	return n, errno
+}
+
+// writeLogged saves the old contents in the undo log, and writes to the backing file. After a successful write under
+// O_SYNC or O_DSYNC, it also begins the sync of those pages, and returns it.
+func (f *file) writeLogged(ctx context.Context, data []byte, at int64) (uint32, *fsync, syscall.Errno) {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()
 	length := int64(len(data))
 	if err := f.disk.beforeChange(f.raw, func(size int64) dataChange { return newWrite(size, at, length) }); err != nil {
-		return 0, fs.ToErrno(err)
+		return 0, nil, fs.ToErrno(err)
 	}
+
 	n, errno := f.LoopbackFile.Write(ctx, data, at)
-	if syncs && errno == 0 {
-		f.disk.finishSync(f.node.beginSync(pagesOf(at, length), f.flags&syscall.O_SYNC != syscall.O_SYNC))
-		if thread != 0 && f.flags&syscall.O_DIRECT == 0 { // after a direct write, the kernel may send no sync
-			f.syncedWrites.Store(thread, true)
-		}
+	if errno != 0 || f.flags&syscall.O_DSYNC == 0 { // O_SYNC includes it
+		return n, nil, errno
 	}
-	return n, errno
+	return n, f.node.beginSync(pagesOf(at, length), f.flags&syscall.O_SYNC != syscall.O_SYNC), 0
 }
 
 // takeSyncedWrite reports whether a sync is the one that the kernel sends at the end of a write under O_SYNC or

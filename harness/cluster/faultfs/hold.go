@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +20,7 @@ import (
 // Linux locks the inode until that answer arrives (fuse_fsync), so a late answer keeps all writes out. Real file systems
 // let them in, and a store with group commit must not take them for synced. So the disk answers at once, and uses ptrace
 // to stop the calling thread on its way out of the kernel, where it holds no lock. The thread gets no signal, and the
-// other threads of its process go on.
+// other threads of its process go on. It can also be paused there, which a thread that waits for FUSE cannot.
 
 // holdThread keeps a thread from returning from its sync for as long as blocked is true. It then calls finish, and lets
 // the thread go. If the thread is killed first, finish is not called.
@@ -70,7 +71,7 @@ func reap(thread int) bool {
 	return err != nil || changed == thread && !status.Stopped()
 }
 
-// isInSyncCall reports whether a thread is in fsync, fdatasync or msync. Only then does holding it keep the result from
+// isInSyncCall reports whether a thread is in one of syncCalls. Only then does holding it keep the result from
 // the program. With AIO and io_uring, the kernel publishes the result by itself.
 //
 // Linux tells only once the thread sleeps, which takes long on a busy machine. The wait ends when blocked is false.
@@ -92,7 +93,13 @@ func describesSyncCall(text string) bool {
 	}
 	first, _, _ := strings.Cut(text, " ")
 	number, _ := strconv.Atoi(first)
-	return number == unix.SYS_FSYNC || number == unix.SYS_FDATASYNC || number == unix.SYS_MSYNC
+	return slices.Contains(syncCalls, number)
+}
+
+// syncCalls lists the system calls that wait for a sync. The writes do so under O_SYNC and O_DSYNC.
+var syncCalls = []int{
+	unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC,
+	unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2,
 }
 
 // isOwnChild reports whether a thread may belong to a child of this process. [os.Process.Wait] would take the stop of

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/processes"
 	"senkei/internal/base/child"
 )
 
@@ -26,12 +28,17 @@ type slowSync struct {
 }
 
 func startSlowSync(t *testing.T) slowSync {
+	return startSlowCommand(t, func(path string) *exec.Cmd { return exec.Command("sync", path) })
+}
+
+// startSlowCommand is startSlowSync for another command that syncs the file at path.
+func startSlowCommand(t *testing.T, command func(path string) *exec.Cmd) slowSync {
 	d := newDisk(t)
 	path := filepath.Join(d.Data(), "log")
 	write(t, path, "old")
 	syncPath(t, d.Data())
 	d.Inject(cluster.DiskFault{Trouble: cluster.DiskSlow, Delay: time.Hour})
-	tree, err := child.StartTree(exec.Command("sync", path), func(int) error { return nil })
+	tree, err := child.StartTree(command(path), func(int) error { return nil })
 	require.NoError(t, err)
 	s := slowSync{tree, d, path}
 	s.awaitState(t, "t")
@@ -69,12 +76,48 @@ func TestKilledSyncSavesNothing(t *testing.T) {
 	s.requireOutcome(t, "signal: killed", "")
 }
 
+func TestSlowSyncedWriteIsDurableOnlyOnceItReturns(t *testing.T) {
+	overwrite := func(path string) *exec.Cmd {
+		cmd := exec.Command("dd", "of="+path, "oflag=dsync", "conv=notrunc", "status=none")
+		cmd.Stdin = strings.NewReader("new")
+		return cmd
+	}
+
+	s := startSlowCommand(t, overwrite)
+	require.NoError(t, unix.Kill(s.PID, unix.SIGKILL))
+	s.requireOutcome(t, "signal: killed", "")
+
+	s = startSlowCommand(t, overwrite)
+	s.disk.Cure(cluster.DiskSlow)
+	s.requireOutcome(t, "exit status 0", "new")
+}
+
+func TestAPowerCutWaitsForNoFault(t *testing.T) {
+	for name, newDisk := range frontEnds {
+		for _, trouble := range []cluster.DiskTrouble{cluster.DiskSlow, cluster.DiskStalled} {
+			t.Run(name+" "+string(trouble), func(t *testing.T) {
+				d := newDisk(t)
+				d.Inject(cluster.DiskFault{Trouble: trouble, Delay: time.Hour})
+				require.True(t, d.Test(t.Context(), "").Hangs)
+
+				require.NoError(t, d.Mark())
+				require.NoError(t, d.CutPower(nil))
+				require.NoError(t, d.Damage().LossErr)
+
+				// The direct disk's probe is still waiting, and must end before the folder is removed.
+				d.Cure(trouble)
+				require.Eventually(t, func() bool { return !d.Test(t.Context(), "").Hangs }, time.Minute, time.Millisecond)
+			})
+		}
+	}
+}
+
 func TestSuspendedSyncOutlastsItsDelay(t *testing.T) {
 	s := startSlowSync(t)
 	resume := s.disk.SuspendSlowSyncs()
 	defer resume()
 	s.disk.Trouble(cluster.DiskSlow, "")
-	syncPath(t, s.disk.Data()) // lasts as long as the new delay
+	time.Sleep(2 * SlowSync) // longer than the new delay
 	require.NoError(t, unix.Kill(s.PID, unix.SIGKILL))
 	s.requireOutcome(t, "signal: killed", "")
 }
@@ -82,6 +125,10 @@ func TestSuspendedSyncOutlastsItsDelay(t *testing.T) {
 func TestPauseOutlastsASlowSync(t *testing.T) {
 	s := startSlowSync(t)
 	require.NoError(t, unix.Kill(s.PID, unix.SIGSTOP))
+	stopped, all, err := processes.Process{ID: s.PID}.Threads()
+	require.NoError(t, err)
+	require.Equal(t, all, stopped, "the pause does not wait for the sync")
+
 	s.disk.Cure(cluster.DiskSlow)
 	s.awaitState(t, "T")
 	require.NoError(t, unix.Kill(s.PID, unix.SIGCONT))

@@ -18,8 +18,8 @@ import (
 	"senkei/harness/cluster"
 )
 
-// This file verifies that disk faults are in effect. It does so with probe files, which it writes through the same
-// mount as the program's files, but in a separate directory.
+// This file verifies that disk faults are in effect. It does so with probe files, which it keeps on the same disk as
+// the program's files, but in a separate directory.
 
 // probeTimeout is how long a probe write may take before it is reported as hanging.
 const probeTimeout = 500 * time.Millisecond
@@ -107,26 +107,47 @@ func (d *Disk) writeSynced(path string) (r cluster.DiskTest) {
 // Mark writes a probe file, and syncs only its first half. Call it before a power cut. Afterwards,
 // [Disk.Damage] uses the file to check that the cut worked: the first half must be intact, and the
 // second half must be gone.
+//
+// The file goes through the undo logs like the program's, but past the disk's faults. Otherwise a slow or stalled disk
+// would put off the cut until it had also finished the program's syncs.
 func (d *Disk) Mark() error {
-	path := d.servedPath(probeDir, "mark")
-	if r := d.writeSynced(path); r.Write != nil || r.Sync != nil {
-		return errors.Join(r.Write, r.Sync)
+	path := d.path(liveDir, probeDir, "mark")
+	if d.delaysMarks {
+		if err := d.awaitAdmission(&Call{Kind: cluster.CallSync, Path: path}); err != nil {
+			return err
+		}
 	}
-	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_APPEND|unix.O_CLOEXEC, 0)
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.afterNameChange()
+	d.beforeCreate(path)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
+	d.afterNameChange()
 	if err != nil {
 		return err
 	}
-	d.mu.Lock()
-	d.markInode = fileAt(d.path(liveDir, probeDir, "mark")).inode
-	d.mu.Unlock()
-	if d.direct {
-		err = d.awaitCall(&Call{Kind: cluster.CallWrite, Path: path, Offset: -1, Bytes: int64(len(probeBytes))})
+	defer file.Close()
+	d.markInode = fileAt(path).inode
+
+	// The synced half.
+	if _, err := file.Write(probeBytes); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = unix.Write(fd, probeBytes)
+	d.finishSync(d.beginSync(d.markInode, path, wholeFile, false))
+
+	// The unsynced half.
+	second := Call{Kind: cluster.CallWrite, Offset: -1, Bytes: int64(len(probeBytes))}
+	if err := d.beforeChange(file, second.change); err != nil {
+		return err
 	}
-	return errors.Join(err, unix.Close(fd))
+	_, err = file.Write(probeBytes)
+	return err
 }
+
+// DelayMarks makes [Disk.Mark] wait for one sync of a slow disk from [NewDirect]. A stored simulation whose power cuts did
+// so needs that to repeat its course. Call it before the disk is used.
+func (d *Disk) DelayMarks() { d.delaysMarks = true }
 
 // checkMark verifies a power cut by reading the probe file that [Disk.Mark] wrote. It returns a description
 // of how much of the file is left.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strconv"
+	"strings"
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
@@ -96,7 +98,7 @@ func (p Process) Threads() (stopped, all int, err error) {
 	if err != nil {
 		return 0, 0, ignoreExited(err)
 	}
-	held := 0 // by a tracer, such as a slow disk
+	held := 0 // by a tracer or in the kernel, as by a slow disk
 	for _, thread := range threads {
 		stat, err := thread.Stat()
 		if err != nil {
@@ -112,14 +114,28 @@ func (p Process) Threads() (stopped, all int, err error) {
 		switch stat.State {
 		case "T":
 			stopped++
-		case "t":
+		case "t", "D":
 			held++
 		}
 	}
-	if stopped > 0 { // a held thread joins the stop as soon as it is released
+
+	// A held thread joins a stop as soon as it is released. If all threads are held, the signal waits for them.
+	if stopped > 0 || held > 0 && p.hasPendingStop() {
 		stopped += held
 	}
 	return stopped, all, nil
+}
+
+// hasPendingStop reports whether the process has been sent a SIGSTOP that no thread has taken yet.
+func (p Process) hasPendingStop() bool {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.ID)) // empty if it has exited
+	for line := range strings.Lines(string(status)) {
+		if pending, ok := strings.CutPrefix(line, "ShdPnd:"); ok {
+			set, err := strconv.ParseUint(strings.TrimSpace(pending), 16, 64)
+			return err == nil && set&(1<<(unix.SIGSTOP-1)) != 0
+		}
+	}
+	return false
 }
 
 // ignoreExited returns nil if err means that the process no longer exists, and err otherwise.

@@ -20,10 +20,10 @@ func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
 	case !ok:
 		return ""
 	case r.NeedsBrokenOrder:
-		return fmt.Sprintf("%s They %s (%s, power cut at %s).", onlyPOSIX, loss.DescribeOrder(), cut.Node, Seconds(cut.At))
+		return fmt.Sprintf("%s They %s (%s, power cut at %s).", onlyPOSIX, loss.DescribeOrder(), cut.Node, r.describeTime(cut))
 	}
 	return fmt.Sprintf("ext4 and XFS would have kept part of what %s lost at %s, so try `--disk journal`. "+
-		"They %s, but the failure may have another cause.", cut.Node, Seconds(cut.At), loss.DescribeOrder())
+		"They %s, but the failure may have another cause.", cut.Node, r.describeTime(cut), loss.DescribeOrder())
 }
 
 // findBrokenOrder returns the most telling loss that broke a journal's order, in the latest cut that has one.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/history"
 	"senkei/internal/check/diskloss"
 )
 
@@ -21,4 +22,12 @@ func TestABrokenOrderIsBlamedOnlyIfTheFailureNeedsIt(t *testing.T) {
 		"with the later sync of `wal` (n2, power cut at 1.000 s).", describe(true, rename))
 	require.Contains(t, describe(false, rename), "the failure may have another cause")
 	require.Empty(t, describe(false, spare))
+}
+
+func TestAPowerCutHasTheTimeOfItsFault(t *testing.T) {
+	fault := history.Span{Kind: "power", Targets: `["n2"]`, Start: 2 * time.Second, SeenAt: 2400 * time.Millisecond}
+	r := Run{Faults: []history.Span{fault}}
+
+	require.Equal(t, "2.000 s", r.describeTime(diskloss.Cut{At: 2300 * time.Millisecond, Node: "n2"}))
+	require.Equal(t, "2.300 s", r.describeTime(diskloss.Cut{At: 2300 * time.Millisecond, Node: "n1"}))
 }

@@ -67,7 +67,7 @@ func (f *Facts) Describe(r Run) {
 	}
 	f.say(f.describeDeaths(r.Verdict)...)
 	f.say(f.describeOutage())
-	f.say(f.describePowerCuts(cuts, core)...)
+	f.say(f.describePowerCuts(r, cuts, core)...)
 	f.say(f.describeResent())
 	if r.Verdict.Kind != election.SharedTermKind { // its reason has that sentence
 		f.say(f.describeSharedTerm(r.Polls))
@@ -259,12 +259,24 @@ func (f *Facts) rankLoss(l diskloss.Loss) int {
 	}
 }
 
+// describeTime returns the time of a power cut as the verdict gives it for the fault. The cut's own time is a little later
+// on real nodes, because it is taken once all targets are known to be dead.
+func (r Run) describeTime(c diskloss.Cut) string {
+	for _, s := range r.Faults {
+		cutsPower := s.Kind == "power" || s.Kind == "crash"
+		if cutsPower && violation.Hits(s, c.Node) && s.Start <= c.At && c.At <= s.SeenAt {
+			return Seconds(violation.StruckAt(s))
+		}
+	}
+	return Seconds(c.At)
+}
+
 // describePowerCuts describes the cuts that took something since the write, and then the earlier ones that undid a rename: a
 // node that returns to an old file, such as that of its vote, may lose a write much later.
 //
 // It orders the cuts by their first loss, then prefers the node that died or answered wrongly, and then the first cut since a
 // lost write was last seen, or else the latest.
-func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
+func (f *Facts) describePowerCuts(r Run, cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
 	isEarly := func(c diskloss.Cut) bool { return f.Write != nil && c.At < f.Write.Start }
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
 		if len(c.Losses) == 0 || isEarly(c) && c.Losses[0].OldPath == "" {
@@ -290,7 +302,7 @@ func (f *Facts) describePowerCuts(cuts []diskloss.Cut, core *checker.Core) (sent
 		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), byTime)
 	})
 	for _, c := range cuts {
-		sentence := fmt.Sprintf("Power cut at %s: %s lost %s.", Seconds(c.At), c.Node, c.Losses[0])
+		sentence := fmt.Sprintf("Power cut at %s: %s lost %s.", r.describeTime(c), c.Node, c.Losses[0])
 		var others []string
 		for _, l := range c.Losses {
 			if name := "`" + l.Path + "`"; l.Path != c.Losses[0].Path && !slices.Contains(others, name) {

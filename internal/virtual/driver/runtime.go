@@ -117,6 +117,9 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		if err != nil {
 			return nil, fmt.Errorf("prepare %s: %w", id, err)
 		}
+		if faultyDisks && c.loopVersion < 3 {
+			c.disks[id].DelayMarks()
+		}
 
 		ip := host.IP().String()
 		if c.world.SharesLocalhost() {
