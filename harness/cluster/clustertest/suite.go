@@ -270,7 +270,8 @@ func (f *fixture) testCutBothWays() {
 }
 
 func (f *fixture) testCutOverRestart() {
-	cut := linksInto("n1")
+	// Behind a cut of one direction, n1 would not learn of its peer's restart, and might go on using a dead connection.
+	cut := slices.Concat(linksInto("n1"), linksOutOf("n1"))
 	for _, n := range []history.NodeID{"n1", "n2"} {
 		f.monitor.expectCut(f, nil)
 		f.must(f.network().Cut(f.ctx, cut))

@@ -27,6 +27,10 @@ const (
 	Heard history.Func = "heard"
 	// Crash makes the node exit with status 1.
 	Crash history.Func = "crash"
+	// Save makes the node change its register, which must have been written, and sync it in the background. The
+	// operation's key says how: "fsync", "dsync" for a file with O_DSYNC, or "msync" for a mapping. The node logs "saved"
+	// when the sync has ended.
+	Save history.Func = "save"
 )
 
 // System returns a minimal system for the suite to run, whose nodes are the echonode program. It builds the
@@ -86,7 +90,7 @@ func (s system) Launch(e cluster.Endpoint) cluster.Launch {
 }
 
 func (system) Functions(history.Object) []history.Func {
-	return []history.Func{history.Read, history.Write, Heard, Crash}
+	return []history.Func{history.Read, history.Write, Heard, Crash, Save}
 }
 
 func (system) Open(at cluster.Node, _ history.Object) cluster.Client {
@@ -119,6 +123,8 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		value, err = c.do(ctx, http.MethodGet, "/heard/"+in.Key, "")
 	case Crash:
 		_, err = c.do(ctx, http.MethodPost, "/crash", "")
+	case Save:
+		_, err = c.do(ctx, http.MethodPost, "/save/"+in.Key, "")
 	default:
 		err = fmt.Errorf("%s: %w", in.F, cluster.ErrNoEffect)
 	}

@@ -66,47 +66,41 @@ type chunk struct {
 // A delayQueue delays the data in one direction of a proxied connection. It holds each chunk of data until
 // the chunk is due, and delivers the chunks in order.
 type delayQueue struct {
-	deliver func([]byte) error
+	deliver func([]byte)
 	onEnd   func(error)
 
-	mu      sync.Mutex
-	room    *sync.Cond // signalled when a chunk leaves or the queue goes idle
-	chunks  []chunk
-	bytes   int
-	last    time.Time // when the latest chunk is due
-	wake    chan struct{}
-	busy    bool  // the run goroutine is active
-	failure error // first delivery error; no data is delivered after it
+	mu     sync.Mutex
+	room   *sync.Cond // signalled when a chunk leaves or the queue goes idle
+	chunks []chunk
+	bytes  int
+	last   time.Time // when the latest chunk is due
+	wake   chan struct{}
+	busy   bool // the run goroutine is active
 }
 
-func newDelayQueue(deliver func([]byte) error, ended func(error)) *delayQueue {
+func newDelayQueue(deliver func([]byte), ended func(error)) *delayQueue {
 	l := &delayQueue{deliver: deliver, onEnd: ended, wake: make(chan struct{}, 1)}
 	l.room = sync.NewCond(&l.mu)
 	return l
 }
 
 // send delivers b. If s is not nil, the data is delayed as s specifies. send blocks while the queue is full.
-func (q *delayQueue) send(b []byte, s *shape) error {
+func (q *delayQueue) send(b []byte, s *shape) {
 	for len(b) > 0 {
 		n := len(b)
 		if s != nil {
 			n = min(n, s.chunkSize())
 		}
-		direct, err := q.add(chunk{data: b[:n]}, s)
-		if direct {
-			err = q.deliver(b[:n])
-		}
-		if err != nil {
-			return err
+		if direct := q.add(chunk{data: b[:n]}, s); direct {
+			q.deliver(b[:n])
 		}
 		b = b[n:]
 	}
-	return nil
 }
 
 // finish delivers the end of the stream, after any queued data.
 func (q *delayQueue) finish(end error) {
-	if direct, _ := q.add(chunk{end: end}, nil); direct {
+	if direct := q.add(chunk{end: end}, nil); direct {
 		q.onEnd(end)
 	}
 }
@@ -115,17 +109,14 @@ func (q *delayQueue) finish(end error) {
 //
 // As a shortcut, p skips the queue if s is nil and the queue is idle. The result direct is then true, and
 // the caller must deliver p itself.
-func (q *delayQueue) add(p chunk, s *shape) (direct bool, err error) {
+func (q *delayQueue) add(p chunk, s *shape) (direct bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if s == nil && len(q.chunks) == 0 && !q.busy {
-		return true, q.failure
+		return true
 	}
-	for q.bytes > maxQueuedBytes && q.failure == nil {
+	for q.bytes > maxQueuedBytes {
 		q.room.Wait()
-	}
-	if q.failure != nil && p.end == nil {
-		return false, q.failure
 	}
 	if now := time.Now(); s != nil {
 		p.due = s.reserve(now, len(p.data))
@@ -143,7 +134,7 @@ func (q *delayQueue) add(p chunk, s *shape) (direct bool, err error) {
 		q.busy = true
 		go q.run()
 	}
-	return false, nil
+	return false
 }
 
 // run delivers chunks as they become due, until the queue is empty.
@@ -168,27 +159,14 @@ func (q *delayQueue) run() {
 		p := q.chunks[0]
 		q.chunks = q.chunks[1:]
 		q.bytes -= len(p.data)
-		failed := q.failure != nil
 		q.mu.Unlock()
 		q.room.Broadcast()
-		switch {
-		case p.end != nil:
+		if p.end != nil {
 			q.onEnd(p.end)
-		case !failed:
-			if err := q.deliver(p.data); err != nil {
-				q.fail(err)
-			}
+		} else {
+			q.deliver(p.data)
 		}
 	}
-}
-
-// fail records a delivery error and discards the queued data.
-func (q *delayQueue) fail(err error) {
-	q.mu.Lock()
-	q.failure = err
-	q.mu.Unlock()
-	q.flush()
-	q.room.Broadcast()
 }
 
 // drain waits until the queue is empty and the last delivery has finished.
@@ -201,22 +179,23 @@ func (q *delayQueue) drain() {
 }
 
 // flush makes all queued chunks due immediately.
-func (q *delayQueue) flush() {
+func (q *delayQueue) flush() { q.releaseBy(time.Now()) }
+
+// releaseBy makes the queued chunks due at the given time, unless they are due earlier.
+func (q *delayQueue) releaseBy(deadline time.Time) {
 	q.mu.Lock()
-	for i := range q.chunks {
-		q.chunks[i].due = time.Time{}
+	for i, c := range q.chunks {
+		if c.due.After(deadline) {
+			q.chunks[i].due = deadline
+		}
 	}
-	q.last = time.Time{}
+	if q.last.After(deadline) {
+		q.last = deadline
+	}
 	q.mu.Unlock()
+
 	select {
 	case q.wake <- struct{}{}:
 	default:
 	}
-}
-
-// hasQueued reports whether any chunk is queued.
-func (q *delayQueue) hasQueued() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return len(q.chunks) > 0
 }

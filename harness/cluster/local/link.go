@@ -1,15 +1,18 @@
 package local
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/processes"
 	"senkei/history"
 	"senkei/internal/harness/duplex"
 )
@@ -19,7 +22,7 @@ import (
 //   - A relay copies one direction of one proxied TCP connection. It belongs to the link for that direction.
 //
 // A TCP stream cannot continue after a gap, so a connection that lost data during a cut must be reset when
-// the cut ends.
+// the cut ends. A cut itself is silent: neither data, nor an end of file, nor a reset crosses it.
 
 // link controls the traffic from one node to another. It covers everything that the first node sends to the
 // second, on all their connections, no matter which of the two opened a connection.
@@ -39,87 +42,129 @@ func newLink() *link {
 
 // connPair is a proxied connection: one socket to the client and one to the server.
 type connPair struct {
-	client *net.TCPConn
-	server *net.TCPConn // nil if the link was cut when the client dialled
-	// aborted is true if the proxy itself has reset the client or the server socket. It does that when a link is
-	// cut, to discard data that has not been delivered yet.
-	//
-	// Normally, when one socket is reset, the proxy resets the other too. It must not do so in this case, because
-	// a real network partition sends no signal to the sender.
-	aborted atomic.Bool
+	client, server socket
+	// isBroken is true once the stream cannot continue. Each node then gets a reset as soon as its link carries one.
+	isBroken atomic.Bool
 	// silent is true while one of the nodes has no power. Nothing may then tell the other that the connection has ended.
 	silent     atomic.Bool
 	isLinkTest bool // it is never silent
+	// mayBeReachable is signalled when a link of the connection has been mended, or the power is back.
+	mayBeReachable chan struct{}
 }
 
-// reset aborts both sockets, discarding undelivered data.
-func (p *connPair) reset() {
-	abort(p.client)
-	if p.server != nil {
-		abort(p.server)
+// socket is the proxy's connection to one node.
+type socket struct {
+	conn     *net.TCPConn // nil for a server that was not reached
+	isCutOff atomic.Bool  // nothing may be sent to the node
+}
+
+func newConnPair(client, server *net.TCPConn) *connPair {
+	return &connPair{client: socket{conn: client}, server: socket{conn: server}, mayBeReachable: make(chan struct{}, 1)}
+}
+
+func (p *connPair) sockets() []*socket { return []*socket{&p.client, &p.server} }
+
+// isReachable reports whether anything may be sent to the node at s.
+func (p *connPair) isReachable(s *socket) bool { return !s.isCutOff.Load() && !p.silent.Load() }
+
+// breakOff ends a connection that cannot continue. It resets the sockets of the reachable nodes. [relay.resume] resets
+// the others later.
+func (p *connPair) breakOff() {
+	p.isBroken.Store(true)
+	for _, s := range p.sockets() {
+		if p.isReachable(s) {
+			abort(s.conn)
+		}
 	}
 }
 
-// abort makes the kernel discard conn's send queue and send a reset. conn may already be closed.
+// reset aborts both sockets, whatever the faults of their links. It is for a proxy that must let go of them.
+func (p *connPair) reset() {
+	abort(p.client.conn)
+	abort(p.server.conn)
+}
+
+// abort makes the kernel discard conn's send queue and send a reset. conn may be nil, or already closed.
 func abort(conn *net.TCPConn) {
-	_ = conn.SetLinger(0)
-	_ = conn.Close()
+	if conn != nil {
+		_ = conn.SetLinger(0)
+		_ = conn.Close()
+	}
+}
+
+// awaitReachable returns once closing the sockets would send no signal across a cut, or ctx has ended. A node may still
+// be listening after both directions have ended, as when it has closed only its sending half.
+func (p *connPair) awaitReachable(ctx context.Context) {
+	wouldHear := func(s *socket) bool { return !p.isReachable(s) && s.isHeldByNode() }
+	if !slices.ContainsFunc(p.sockets(), wouldHear) {
+		return
+	}
+
+	ctx, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	defer duplex.MayStall(giveUp)()
+	for ctx.Err() == nil && slices.ContainsFunc(p.sockets(), wouldHear) {
+		select {
+		case <-p.mayBeReachable:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// isHeldByNode reports whether a process still has the other end of s open.
+func (s *socket) isHeldByNode() bool {
+	if s.conn == nil {
+		return false
+	}
+	near, far := s.conn.LocalAddr().(*net.TCPAddr), s.conn.RemoteAddr().(*net.TCPAddr)
+	other, err := processes.Dialled(far.AddrPort(), near.AddrPort())
+	return err == nil && !other.Closed()
 }
 
 // relay copies one direction of a connPair.
 type relay struct {
-	pair  *connPair
-	src   *net.TCPConn
-	dst   *net.TCPConn // nil if pair.server is nil
-	link  *link
-	queue *delayQueue // data read from src and not yet written to dst
+	pair     *connPair
+	src, dst *socket
+	link     *link
+	queue    *delayQueue // data read from src and not yet written to dst
 
 	isWhole atomic.Bool // the whole stream and its end have been written to dst
 
-	mu   sync.Mutex // held while writing to dst
-	drop bool       // the link is cut, so data is discarded
+	mu   sync.Mutex // held while writing to dst, and while changing dst.isCutOff
 	lost bool       // data for dst was dropped, so the stream cannot continue
 }
 
 // The method relay creates a relay that copies from src to dst. It registers the relay with the link, so
 // that the link's faults apply to it.
-func (l *link) relay(both *connPair, src, dst *net.TCPConn) *relay {
-	p := &relay{pair: both, src: src, dst: dst, link: l}
-	p.queue = newDelayQueue(p.forward, p.forwardEnd)
+func (l *link) relay(both *connPair, src, dst *socket) *relay {
+	r := &relay{pair: both, src: src, dst: dst, link: l, lost: dst.conn == nil}
+	r.queue = newDelayQueue(r.forward, r.forwardEnd)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p.drop = l.cut
-	l.add(p)
-	return p
-}
-
-// add registers a relay. The caller holds l.mu.
-func (l *link) add(r *relay) {
+	dst.isCutOff.Store(l.cut)
 	l.relays[r] = struct{}{}
 	if len(l.unpowered) > 0 {
-		r.pair.silence()
+		both.silence()
 	}
+	return r
 }
 
-// newBlackHole handles a connection that arrives during a cut or an outage. It returns a relay that discards
-// everything the client sends, and registers the relay with the link. At other times, it returns nil.
-//
-// conn.server is nil, because the proxy does not dial the server during a cut.
-func (l *link) newBlackHole(conn *connPair) *relay {
+// isOpen reports whether a new connection gets over the link: it is not cut, and both its nodes have power.
+func (l *link) isOpen() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.cut && len(l.unpowered) == 0 {
-		return nil
-	}
-	p := &relay{pair: conn, src: conn.client, link: l, drop: true, lost: true}
-	p.queue = newDelayQueue(p.forward, p.forwardEnd)
-	l.add(p)
-	return p
+	return !l.cut && len(l.unpowered) == 0
 }
 
 // applyShape applies t to the link: delay, a bandwidth limit, connection resets or flapping.
 func (l *link) applyShape(t cluster.Traffic) {
-	l.shaped.Store(&shape{traffic: t})
+	// All later data would queue behind that which a healed fault still holds.
+	former := l.shaped.Swap(&shape{traffic: t})
+	if former != nil && isSlower(former.traffic, t) {
+		l.releaseBy(time.Now().Add(t.Delay + t.Jitter))
+	}
+
 	if t.Flap > 0 {
 		l.flapper.replace(func(stop <-chan struct{}) { l.flap(t.Flap, stop) })
 	} else {
@@ -127,14 +172,25 @@ func (l *link) applyShape(t cluster.Traffic) {
 	}
 }
 
+// isSlower reports whether a has a longer delay or a lower bandwidth than b.
+func isSlower(a, b cluster.Traffic) bool {
+	isNarrower := a.Bandwidth > 0 && (b.Bandwidth == 0 || a.Bandwidth < b.Bandwidth)
+	return isNarrower || a.Delay+a.Jitter > b.Delay+b.Jitter
+}
+
 // clearShape undoes applyShape, and releases delayed data immediately.
 func (l *link) clearShape() {
 	l.flapper.replace(nil)
 	l.shaped.Store(nil)
+	l.releaseBy(time.Now())
+}
+
+// releaseBy makes all delayed data due at the given time, unless it is due earlier.
+func (l *link) releaseBy(deadline time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for p := range l.relays {
-		p.queue.flush()
+	for r := range l.relays {
+		r.queue.releaseBy(deadline)
 	}
 }
 
@@ -144,8 +200,7 @@ func (l *link) remove(p *relay) {
 	delete(l.relays, p)
 }
 
-// sever cuts the link. Once sever returns, no data is in flight to the receiver, and no data is sent until mend is
-// called.
+// sever cuts the link. Once sever returns, nothing is sent to the receiver until mend is called.
 func (l *link) sever() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -164,65 +219,55 @@ func (l *link) mend() {
 		return
 	}
 	l.cut = false
-	for p := range l.relays {
-		p.resume()
+	for r := range l.relays {
+		r.resume()
+		r.makeSenderDial()
 	}
 }
 
-// stop makes the relay drop all further data, because its link has been cut.
+// stop makes the relay drop all further data, including the delayed data that comes due, because its link has been cut.
 //
-// Data from before the cut may still be waiting in the delay queue or in the kernel's send queue. That data
-// must not arrive during the cut either, so if there is any, stop aborts the socket to the receiver.
+// The bytes that the kernel has already taken count as delivered, even if the receiver has yet to read them. Only a
+// reset could take them back, and that would tell the receiver of the cut.
 func (r *relay) stop() {
-	if r.dst == nil {
-		return
-	}
-	// A write to a slow receiver may be blocked while holding r.mu. Set a deadline in the past to interrupt
-	// it.
-	_ = r.dst.SetWriteDeadline(time.Unix(1, 0))
+	// A write to a slow receiver may be blocked while holding r.mu. Set a deadline in the past to interrupt it.
+	r.setWriteDeadline(time.Unix(1, 0))
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.drop = true
-	if r.pair.silent.Load() {
-		return
-	}
-	if hasUnackedData(r.dst) || r.queue.hasQueued() {
-		r.lost = true
-		r.pair.aborted.Store(true)
-		abort(r.dst)
-	}
+	r.dst.isCutOff.Store(true)
 }
 
-// resume lets the relay forward data again after a cut. If the relay lost data during the cut, the stream
-// cannot continue, so resume resets the connection instead.
+// resume lets the relay forward data again after a cut. If data was lost during the cut, the stream cannot continue,
+// so resume resets the connection instead.
 func (r *relay) resume() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.pair.silent.Load() {
-		return
+	r.dst.isCutOff.Store(false)
+	r.setWriteDeadline(time.Time{})
+	if r.lost || r.pair.isBroken.Load() {
+		r.pair.breakOff()
 	}
-	if r.lost {
-		r.pair.reset()
-		return
+
+	select {
+	case r.pair.mayBeReachable <- struct{}{}:
+	default:
 	}
-	r.drop = false
-	_ = r.dst.SetWriteDeadline(time.Time{})
 }
 
-// hasUnackedData reports whether the kernel holds bytes that the receiver's kernel has not
-// acknowledged.
-func hasUnackedData(conn *net.TCPConn) bool {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return false // closed, with nothing to deliver
+// makeSenderDial resets the sender if its data was lost, even if the opposite link is still cut. TCP would send that data
+// again, so without a new connection a mended link would carry nothing.
+func (r *relay) makeSenderDial() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.lost && !r.pair.silent.Load() {
+		abort(r.src.conn)
 	}
-	var bytes int
-	var failed error
-	err = raw.Control(func(fd uintptr) { bytes, failed = sendQueueBytes(fd) })
-	if err != nil {
-		return false
+}
+
+func (r *relay) setWriteDeadline(t time.Time) {
+	if r.dst.conn != nil {
+		_ = r.dst.conn.SetWriteDeadline(t)
 	}
-	return failed != nil || bytes > 0
 }
 
 // run copies data from r.src to r.dst. It returns once the source has ended and all delayed data has been
@@ -233,15 +278,15 @@ func (r *relay) run() {
 	buf := make([]byte, 32<<10)
 	search := r.link.watch.Load().newSearch()
 	for {
-		n, err := r.src.Read(buf)
+		n, err := r.src.conn.Read(buf)
 		search(buf[:n])
 		shape := r.link.shaped.Load()
 		switch {
 		case err != nil:
-		case shape != nil && shape.traffic.Reset && !r.pair.silent.Load():
-			r.pair.reset()
+		case shape != nil && shape.traffic.Reset && r.pair.isReachable(r.dst):
+			r.pair.breakOff()
 		default:
-			err = r.queue.send(buf[:n], shape)
+			r.queue.send(buf[:n], shape)
 		}
 		if err != nil {
 			r.queue.finish(err)
@@ -251,22 +296,30 @@ func (r *relay) run() {
 	}
 }
 
+// mustDrop reports whether r.dst may get no further data. The caller holds r.mu.
+func (r *relay) mustDrop() bool { return r.lost || r.dst.isCutOff.Load() || r.pair.isBroken.Load() }
+
 // forward writes b to the receiver, or drops it if the link is cut.
-func (r *relay) forward(b []byte) error {
+func (r *relay) forward(b []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.drop {
+	if r.mustDrop() {
 		r.lost = true
-		return nil
+		return
 	}
+
 	defer duplex.MayStall(r.pair.reset)()
-	_, err := r.dst.Write(b)
-	interrupted := errors.Is(err, os.ErrDeadlineExceeded) // by relay.stop, which is waiting for r.mu
-	if interrupted || err != nil && r.pair.silent.Load() {
-		r.lost = true
-		return nil
+	_, err := r.dst.conn.Write(b)
+	if err == nil {
+		return
 	}
-	return err
+
+	// The relay goes on reading in any case, because the sender may not yet learn of the failure.
+	r.lost = true
+	isInterrupted := errors.Is(err, os.ErrDeadlineExceeded) // by relay.stop, which is waiting for r.mu
+	if !isInterrupted {
+		r.pair.breakOff()
+	}
 }
 
 // forwardEnd passes the EOF or the error from src on to the receiver. A cut link drops the end of a stream, just as it
@@ -275,14 +328,13 @@ func (r *relay) forwardEnd(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.drop, r.pair.silent.Load():
+	case r.mustDrop(), r.pair.silent.Load():
 		r.lost = true
-	case r.pair.aborted.Load():
 	case err == io.EOF:
 		r.isWhole.Store(true)
-		_ = r.dst.CloseWrite()
+		_ = r.dst.conn.CloseWrite()
 	default:
-		r.pair.reset()
+		r.pair.breakOff()
 	}
 }
 
@@ -290,9 +342,9 @@ func (r *relay) forwardEnd(err error) {
 // with a reset.
 func (r *relay) hangUp() {
 	if r.isWhole.Load() {
-		_ = r.dst.Close()
+		_ = r.dst.conn.Close()
 	} else {
-		abort(r.dst)
+		abort(r.dst.conn)
 	}
 }
 

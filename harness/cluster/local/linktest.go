@@ -61,8 +61,9 @@ func testLink(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkRes
 		abort(in)
 		return result, err
 	}
-	both := &connPair{client: in, server: out, isLinkTest: true}
-	relay := l.relay(both, in, out)
+	both := newConnPair(in, out)
+	both.isLinkTest = true
+	relay := l.relay(both, &both.client, &both.server)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

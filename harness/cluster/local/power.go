@@ -2,7 +2,6 @@ package local
 
 import (
 	"context"
-	"time"
 
 	"senkei/harness/cluster/live"
 	"senkei/history"
@@ -89,12 +88,8 @@ func (p *connPair) silence() { p.silent.Store(!p.isLinkTest) }
 
 // discard makes the relay drop all further data for good.
 func (r *relay) discard() {
-	if r.dst == nil {
-		return
-	}
-	_ = r.dst.SetWriteDeadline(time.Unix(1, 0)) // see stop
+	r.stop()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.drop = true
 	r.lost = true
 }

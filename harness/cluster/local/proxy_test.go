@@ -3,16 +3,21 @@
 package local
 
 import (
+	"bytes"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"senkei/harness/cluster"
 	"senkei/internal/harness/openfiles"
 )
 
@@ -111,17 +116,6 @@ func (r *rig) fill(conn net.Conn) int {
 		require.NoError(r.t, err)
 		require.Less(r.t, total, 256<<20, "something buffers without bound")
 	}
-}
-
-// unreadBytes returns the size of conn's receive queue.
-func (r *rig) unreadBytes(conn *net.TCPConn) int {
-	r.t.Helper()
-	raw, err := conn.SyscallConn()
-	require.NoError(r.t, err)
-	var n int
-	require.NoError(r.t, raw.Control(func(fd uintptr) { n, err = unix.IoctlGetInt(int(fd), unix.SIOCINQ) }))
-	require.NoError(r.t, err)
-	return n
 }
 
 // expectNoRelays requires that the links keep no relay of a closed connection.
@@ -273,24 +267,169 @@ func TestASlowReceiverSlowsTheSender(t *testing.T) {
 	require.EqualValues(t, total, got)
 }
 
-func TestNothingArrivesAfterCutReturns(t *testing.T) {
+func TestACutIsSilentToAReceiverThatHasFallenBehind(t *testing.T) {
 	r := newRig(t)
 	client, server := r.connect()
 	r.fill(client)
 	r.forward.sever()
-	arrived := r.unreadBytes(server)
-	require.NotZero(t, arrived)
 	require.NoError(t, client.SetWriteDeadline(time.Time{}))
 	r.send(client, "lost")
 	r.expectSilence(client)
 
-	// Reading makes room for bytes that may still be in flight.
 	require.NoError(t, server.SetReadDeadline(time.Now().Add(200*time.Millisecond)))
-	got, err := io.Copy(io.Discard, server)
-	require.Error(t, err)
-	require.LessOrEqual(t, got, int64(arrived))
+	got, err := io.ReadAll(server)
+	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+	require.False(t, bytes.Contains(got, []byte("lost")))
+
 	r.forward.mend()
 	r.expectReset(client)
+}
+
+// awaitRelay waits until some relay of the link meets the condition.
+func (r *rig) awaitRelay(l *link, meets func(*relay) bool) {
+	r.t.Helper()
+	require.Eventually(r.t, func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return slices.ContainsFunc(slices.Collect(maps.Keys(l.relays)), meets)
+	}, time.Minute, time.Millisecond)
+}
+
+// awaitQueued waits until the link holds delayed data.
+func (r *rig) awaitQueued(l *link) {
+	r.t.Helper()
+	r.awaitRelay(l, func(relay *relay) bool {
+		relay.queue.mu.Lock()
+		defer relay.queue.mu.Unlock()
+		return relay.queue.bytes > 0
+	})
+}
+
+// awaitLoss waits until the link has dropped data or a dial.
+func (r *rig) awaitLoss(l *link) {
+	r.t.Helper()
+	r.awaitRelay(l, func(relay *relay) bool {
+		relay.mu.Lock()
+		defer relay.mu.Unlock()
+		return relay.lost
+	})
+}
+
+// slowLinks hold heldData for longer than a test waits.
+var (
+	slowLinks = map[string]cluster.Traffic{"delay": {Delay: time.Hour}, "bandwidth": {Bandwidth: 1}}
+	heldData  = strings.Repeat("x", 16<<10)
+)
+
+func TestACutOfASlowLinkIsSilent(t *testing.T) {
+	for name, traffic := range slowLinks {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			client, server := r.connect()
+			r.forward.applyShape(traffic)
+			r.send(client, heldData)
+			r.awaitQueued(r.forward)
+
+			r.forward.sever()
+			r.forward.clearShape()
+			r.awaitLoss(r.forward)
+			require.NoError(t, server.SetReadDeadline(time.Now().Add(50*time.Millisecond)))
+			got, err := io.ReadAll(server) // a little may have come before the cut
+			require.ErrorIs(t, err, os.ErrDeadlineExceeded)
+			require.Less(t, len(got), len(heldData))
+			r.expectSilence(client)
+			r.expectDelivery(server, client)
+
+			r.forward.mend()
+			r.expectReset(server)
+		})
+	}
+}
+
+func TestHeldDataArrivesWhenOnlyAMilderFaultIsLeft(t *testing.T) {
+	for name, traffic := range slowLinks {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			client, server := r.connect()
+			r.forward.applyShape(traffic)
+			r.send(client, heldData)
+			r.awaitQueued(r.forward)
+
+			r.forward.applyShape(cluster.Traffic{Delay: time.Millisecond})
+			require.NoError(t, server.SetReadDeadline(time.Now().Add(10*time.Second)))
+			_, err := io.ReadFull(server, make([]byte, len(heldData)))
+			require.NoError(t, err)
+		})
+	}
+}
+
+func TestNoResetCrossesACut(t *testing.T) {
+	// Each case cuts the link to the client, and then breaks the connection that it returns.
+	for name, breakConn := range map[string]func(r *rig) *net.TCPConn{
+		"the server dies while the client writes": func(r *rig) *net.TCPConn {
+			client, server := r.connect()
+			r.backward.sever()
+			abort(server)
+			r.expectSilence(client)
+			r.send(client, "to nobody")
+			return client
+		},
+		"the server is down when the client dials": func(r *rig) *net.TCPConn {
+			r.backward.sever()
+			require.NoError(r.t, r.peer.Close())
+			return r.dial()
+		},
+		"the other direction resets connections": func(r *rig) *net.TCPConn {
+			client, server := r.connect()
+			r.backward.sever()
+			r.forward.applyShape(cluster.Traffic{Reset: true})
+			r.send(client, "x")
+			r.expectReset(server)
+			return client
+		},
+		"the client has closed its half": func(r *rig) *net.TCPConn {
+			client, server := r.connect()
+			r.backward.sever()
+			require.NoError(r.t, client.CloseWrite())
+			require.NoError(r.t, server.Close())
+			return client
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			client := breakConn(r)
+			r.expectSilence(client)
+			r.backward.mend()
+
+			// The connection ends now. It does so without a reset if the proxy was too slow to see the loss.
+			require.NoError(t, client.SetReadDeadline(time.Now().Add(10*time.Second)))
+			_, err := io.Copy(io.Discard, client)
+			require.NotErrorIs(t, err, os.ErrDeadlineExceeded)
+		})
+	}
+}
+
+func TestAMendedLinkWorksWhileTheOppositeOneIsCut(t *testing.T) {
+	r := newRig(t)
+	client, _ := r.connect()
+	r.backward.sever()
+	r.forward.sever()
+	r.send(client, "lost")
+	r.awaitLoss(r.forward)
+
+	r.forward.mend()
+	r.expectReset(client)
+	r.expectDelivery(r.dial(), r.accept())
+}
+
+func TestACutHidesAResetFault(t *testing.T) {
+	r := newRig(t)
+	client, server := r.connect()
+	r.forward.sever()
+	r.forward.applyShape(cluster.Traffic{Reset: true})
+	r.send(client, "x")
+	r.expectSilence(client)
+	r.expectSilence(server)
 }
 
 func TestACutUnderLoadLetsNothingThroughThatWasSentAfterIt(t *testing.T) {

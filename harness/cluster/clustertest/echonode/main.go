@@ -51,7 +51,7 @@ func serve(id, peerListen, clientListen, peers, file string) error {
 }
 
 // handler returns the node's HTTP API. Clients can read and write the register, ask for the latest heartbeat
-// from a peer, and make the node crash.
+// from a peer, and make the node save a file or crash.
 func handler(file string, h *heartbeats) http.Handler {
 	mux := http.NewServeMux()
 	var writing sync.Mutex
@@ -79,6 +79,9 @@ func handler(file string, h *heartbeats) http.Handler {
 	})
 	mux.HandleFunc("GET /heard/{peer}", func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, strconv.FormatUint(h.from(r.PathValue("peer")), 10))
+	})
+	mux.HandleFunc("POST /save/{how}", func(_ http.ResponseWriter, r *http.Request) {
+		go func(how string) { log.Printf("saved: %v", save(file, how)) }(r.PathValue("how"))
 	})
 	mux.HandleFunc("POST /crash", func(http.ResponseWriter, *http.Request) {
 		log.Fatal("crashes")

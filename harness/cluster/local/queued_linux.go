@@ -1,6 +1,0 @@
-package local
-
-import "golang.org/x/sys/unix"
-
-// sendQueueBytes returns the number of unacknowledged bytes in a socket's send queue.
-func sendQueueBytes(fd uintptr) (int, error) { return unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) }
