@@ -72,7 +72,7 @@ func (k *kernel) Apply(r agent.Rules) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// Start the shaper before the kernel queues packets to it.
-	if err := k.shaper.shape(r.Shaped); err != nil {
+	if err := k.shaper.shape(r.Shaped, r.Cut); err != nil {
 		return err
 	}
 	k.conn.AddTable(k.table)

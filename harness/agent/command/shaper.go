@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -28,6 +29,7 @@ type shaper struct {
 	queue     *nfqueue.Nfqueue // nil until a peer is first shaped
 	rawSocket int              // raw socket for sending duplicates
 	peers     map[netip.Addr]*peerState
+	cut       []netip.Addr // the peers whose packets are dropped when they come due
 	pending   packetHeap
 	count     uint64 // packets queued so far
 	wake      chan struct{}
@@ -56,7 +58,9 @@ const (
 )
 
 // shape replaces the set of shaped peers. If a peer is no longer in the set, its delayed packets are released.
-func (s *shaper) shape(shaped map[netip.Addr]cluster.Traffic) error {
+//
+// The packets in the queue have passed the rules that cut a link, so the shaper itself must drop those of the cut peers.
+func (s *shaper) shape(shaped map[netip.Addr]cluster.Traffic, cut []netip.Addr) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(shaped) > 0 && s.queue == nil {
@@ -64,20 +68,36 @@ func (s *shaper) shape(shaped map[netip.Addr]cluster.Traffic) error {
 			return err
 		}
 	}
+
+	s.cut = cut
 	for peer := range s.peers {
 		if _, still := shaped[peer]; !still {
 			delete(s.peers, peer)
-			s.pending.release(peer)
+			s.pending.releaseBy(peer, time.Time{})
 		}
 	}
 	for peer, traffic := range shaped {
 		if s.peers[peer] == nil {
 			s.peers[peer] = &peerState{}
 		}
-		s.peers[peer].traffic = traffic
+		s.reshape(peer, traffic)
 	}
 	s.wakeUp()
 	return nil
+}
+
+// reshape changes the traffic of a shaped peer. If the delay falls, so does that of the held packets, because all later
+// ones would wait behind them.
+func (s *shaper) reshape(peer netip.Addr, t cluster.Traffic) {
+	state := s.peers[peer]
+	if longest := t.Delay + t.Jitter; longest < state.traffic.Delay+state.traffic.Jitter {
+		deadline := time.Now().Add(longest)
+		s.pending.releaseBy(peer, deadline)
+		if state.lastDue.After(deadline) {
+			state.lastDue = deadline
+		}
+	}
+	state.traffic = t
 }
 
 // open starts reading the netfilter queue. The shaper then runs until the process exits.
@@ -196,7 +216,11 @@ func (s *shaper) run() {
 			if wait > 0 {
 				break
 			}
-			s.verdict(heap.Pop(&s.pending).(queuedPacket))
+			p := heap.Pop(&s.pending).(queuedPacket)
+			if slices.Contains(s.cut, p.peer) {
+				p = queuedPacket{id: p.id, drop: true}
+			}
+			s.verdict(p)
 			wait = time.Hour
 		}
 		s.mu.Unlock()
@@ -275,11 +299,12 @@ func (h *packetHeap) Pop() any {
 	return last
 }
 
-// release makes all of a peer's queued packets due immediately. They will leave the heap in arrival order.
-func (h *packetHeap) release(peer netip.Addr) {
-	for i := range *h {
-		if (*h)[i].peer == peer {
-			(*h)[i].due = time.Time{}
+// releaseBy makes a peer's queued packets due at the given time, unless they are due earlier. They will leave the heap in
+// arrival order.
+func (h *packetHeap) releaseBy(peer netip.Addr, deadline time.Time) {
+	for i, p := range *h {
+		if p.peer == peer && p.due.After(deadline) {
+			(*h)[i].due = deadline
 		}
 	}
 	heap.Init(h)
