@@ -10,8 +10,31 @@ import (
 	"senkei/harness/cluster"
 )
 
-// This file finds the packet faults of a handwritten schedule that overlap, and sets their Route.OnTop. Drawn schedules
-// and stored runs lack that field, so their faults still wait for each other.
+// This file lets the faults of a handwritten schedule overlap, by setting Route.OnTop and Disk.Crashable. Drawn schedules
+// lack these fields, so their faults wait for each other.
+
+// markCrashable sets Disk.Crashable in the steps that stall a disk, if another step may end a node's processes. A crash
+// that waited for the disk would let it save everything first.
+func (f *scheduleFile) markCrashable() {
+	endsProcesses := func(d *draft) bool {
+		switch d.Fault.(type) {
+		case Kill, Terminate, Power:
+			return true
+		}
+		return false
+	}
+	isEarlyDialect := f.Dialect == 1 || f.Dialect == 2
+	if isEarlyDialect || !slices.ContainsFunc(f.drafts, endsProcesses) {
+		return
+	}
+
+	for _, d := range f.drafts {
+		if disk, ok := d.Fault.(Disk); ok && disk.Trouble == cluster.DiskStalled {
+			disk.Crashable = true
+			d.Fault = disk
+		}
+	}
+}
 
 // mayStack reports whether two faults can be in force on the same link.
 func (f *scheduleFile) mayStack(a, b Fault) bool {

@@ -72,6 +72,8 @@ type Damage struct {
 
 	// stalledFunction is the function to which the stall in Stalled is confined, if there is one.
 	stalledFunction string
+	// isCrashable is set if the faults that end processes may still target Nodes; see [Disk].
+	isCrashable bool
 }
 
 // isEmpty reports whether d lists no nodes, clocks, disks or links at all.

@@ -26,6 +26,8 @@ type Disk struct {
 	// Delay and Percent set the fault's strength; see cluster.DiskFault.
 	Delay   Duration `yaml:"delay,omitempty" json:"delay,omitempty"`
 	Percent int      `yaml:"percent,omitempty" json:"percent,omitempty"`
+	// Crashable lets [Kill], [Terminate] and [Power] hit the nodes while their disks are stalled, instead of waiting.
+	Crashable bool `yaml:"crashable,omitempty" json:"crashable,omitempty"`
 }
 
 const diskDelayMax = Duration(time.Minute)
@@ -56,6 +58,7 @@ var diskKind = Describe[Disk](Kind{
 			"a pattern such as '*.log', with * and ? as wildcards; default all files"},
 		{"delay", "how much longer each sync of a slow disk takes", "up to " + diskDelayMax.String()},
 		{"percent", "the share of calls that fail on a failing or unsyncable disk", "1 to 100; default all"},
+		{"crashable", "kill, terminate and power may hit a stalled node; such a step implies it", "true"},
 	},
 	LosesDisks: true,
 	Draw:       drawDisk,
@@ -138,7 +141,9 @@ func (f Disk) Inject(ctx context.Context, c cluster.Cluster) error {
 }
 
 func (f Disk) fault() cluster.DiskFault {
-	return cluster.DiskFault{Trouble: f.Trouble, Files: f.Files, Delay: time.Duration(f.Delay), Percent: f.Percent}
+	return cluster.DiskFault{
+		Trouble: f.Trouble, Files: f.Files, Delay: time.Duration(f.Delay), Percent: f.Percent, Crashable: f.Crashable,
+	}
 }
 
 // Heal ends the fault, and waits until the targets are serving requests again.
@@ -222,7 +227,7 @@ func (f Disk) isDetectedBy(is cluster.DiskTest) bool {
 
 // Damage tells other faults what they must stay away from. A node with a slow disk keeps working, so only
 // further disk faults must avoid that node. Any other disk fault may make the node block, stop or fail to
-// restart, so all other faults must avoid the node.
+// restart, so all other faults must avoid the node, except as f.Crashable allows.
 func (f Disk) Damage() Damage {
 	names := f.Targets.Names
 	switch {
@@ -231,7 +236,7 @@ func (f Disk) Damage() Damage {
 	case f.losesData():
 		return Damage{Nodes: names, Lost: names}
 	default:
-		return Damage{Nodes: names}
+		return Damage{Nodes: names, isCrashable: f.Crashable}
 	}
 }
 
@@ -251,6 +256,8 @@ func (f Disk) Check() error {
 		return fmt.Errorf("percent: %d is not 1 to 100", f.Percent)
 	case f.Percent%100 != 0 && !failsCalls:
 		return fmt.Errorf("a disk cannot be partly %s: the nearest is the step without percent", f.Trouble)
+	case f.Crashable && f.Trouble != cluster.DiskStalled:
+		return fmt.Errorf("only a stalled disk is crashable: omit that field for one that is %s", f.Trouble)
 	case f.swapsDisks() && f.Files != "":
 		return fmt.Errorf("trouble: %s affects the whole disk; omit files", f.Trouble)
 	case f.losesData():

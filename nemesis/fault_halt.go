@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -126,6 +127,9 @@ func (f Halt[H]) Kind() string { return f.facts().kind }
 func (f Halt[H]) String() string { return f.facts().injectVerb + " " + f.Targets.String() }
 
 func (f Halt[H]) Bind(v View) (Fault, error) {
+	if f.facts().motion == cluster.Stopped {
+		v.Held = slices.DeleteFunc(slices.Clone(v.Held), func(d Damage) bool { return d.isCrashable })
+	}
 	return bindTargets(&f, &f.Targets, Targets.Bind, v)
 }
 

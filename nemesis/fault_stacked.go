@@ -113,9 +113,15 @@ func addTraffic(a, b cluster.Traffic) cluster.Traffic {
 	return sum
 }
 
-// addPercent returns the chance of at least one of two independent events. It rounds down, so that only a certain
-// event makes the result certain.
-func addPercent(a, b int) int { return (100*(a+b) - a*b) / 100 }
+// addPercent returns the chance of at least one of two independent events. It rounds up, so that a small chance still adds
+// something. But only a certain event makes the result certain.
+func addPercent(a, b int) int {
+	if a == 100 || b == 100 {
+		return 100
+	}
+	neither := (100 - a) * (100 - b) / 100
+	return 100 - max(neither, 1)
+}
 
 // linksWhere returns the links on which the other faults meet the condition.
 func (s stacked) linksWhere(meets func(below linkFaults) bool) (links []cluster.Link) {

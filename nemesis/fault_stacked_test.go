@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/history"
 )
 
 // shapedNetwork is a cluster that remembers the shaping of each link. Its link tests show only delays.
@@ -87,6 +88,89 @@ func TestEffectsOnOneLinkAddUp(t *testing.T) {
 	require.Equal(t, want, addTraffic(b, a))
 	require.Equal(t, a, addTraffic(a, cluster.Traffic{}))
 	require.Equal(t, cluster.Traffic{Reset: true}, addTraffic(a, cluster.Traffic{Reset: true}))
+}
+
+func TestASmallShareIsNotRoundedAway(t *testing.T) {
+	for a := range 101 {
+		require.Equal(t, a, addPercent(a, 0))
+		require.Equal(t, 100, addPercent(a, 100))
+	}
+	for a := 1; a < 99; a++ {
+		for b := 1; b < 99; b++ {
+			require.Greater(t, addPercent(a, b), max(a, b))
+			require.Less(t, addPercent(a, b), 100)
+		}
+	}
+
+	five := cluster.Traffic{Loss: 5, Duplicate: 5, Reorder: 5, Corrupt: 5}
+	one := cluster.Traffic{Loss: 1, Duplicate: 1, Reorder: 1, Corrupt: 1}
+	require.Equal(t, cluster.Traffic{Loss: 6, Duplicate: 6, Reorder: 6, Corrupt: 6}, addTraffic(five, one))
+}
+
+// bindOverlapping binds the steps of a schedule for five nodes, each while the earlier ones are in force.
+func bindOverlapping(t *testing.T, steps string) (faults []Fault) {
+	s, err := readSteps(minuteOnFiveNodes(), steps)
+	require.NoError(t, err, steps)
+
+	v := view(5, 1)
+	for _, step := range s {
+		f, err := step.Fault.Bind(v)
+		require.NoError(t, err, steps)
+		v.Held = append(v.Held, f.Damage())
+		faults = append(faults, f)
+	}
+	return faults
+}
+
+func TestASlowLinkIsProbedIfTheFastOnesAreHidden(t *testing.T) {
+	faults := bindOverlapping(t, "at: 1s, fault: delay, delay: 2s, links: [n1>n4]; at: 2s, fault: partition, targets: n5; "+
+		"at: 3s, for: 1s, fault: delay, delay: 300ms, links: [n1>n4, n1>n5]")
+	ctx, c := t.Context(), shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}
+	require.NoError(t, faults[0].Inject(ctx, c))
+	spike := Stacked(faults[2], faults[:2])
+
+	_, err := Confirm(ctx, c, spike, InForce)
+	require.ErrorIs(t, err, ErrProbeMismatch)
+	require.NoError(t, spike.Inject(ctx, c))
+	_, err = Confirm(ctx, c, spike, InForce)
+	require.NoError(t, err)
+}
+
+func TestAFaultIsHiddenOnlyIfNoLinkShowsIt(t *testing.T) {
+	for _, c := range []struct {
+		below, above string
+		isHidden     bool
+	}{
+		{"partition, targets: n1", "delay, delay: 100ms, targets: n1", true},
+		{"partition, targets: n1", "delay, delay: 100ms, targets: n2", false},
+		{"partition, links: [n2>n1]", "reset, links: [n1>n2]", true},
+		{"reset, links: [n2>n1]", "reset, links: [n1>n2]", false},
+		{"reset", "loss, percent: 10", true},
+		{"delay, delay: 1m", "partition", true},
+		{"delay, delay: 3s", "partition", false},
+		{"loss, percent: 99", "loss, percent: 1", true},
+		{"loss, percent: 5", "loss, percent: 1", false},
+		{"bandwidth, kbps: 500", "bandwidth, kbps: 1000", true},
+		{"bandwidth, kbps: 1000", "bandwidth, kbps: 500", false},
+	} {
+		faults := bindOverlapping(t, "at: 1s, fault: "+c.below+"; at: 2s, for: 1s, fault: "+c.above)
+		require.Equal(t, c.isHidden, IsHidden(Stacked(faults[1], faults[:1])), "%s above %s", c.above, c.below)
+	}
+}
+
+func TestACrashOfAWrittenScheduleDoesNotWaitForAStalledDisk(t *testing.T) {
+	const stall = "at: 1s, for: 9s, fault: disk, trouble: stalled, targets: n1; at: 3s, for: 1s, fault: "
+	for _, kind := range []string{"kill", "terminate", "power"} {
+		require.Equal(t, []history.NodeID{"n1"}, HitBy(bindOverlapping(t, stall+kind+", targets: n1")[1]))
+		require.Len(t, HitBy(bindOverlapping(t, stall+kind+", targets: all")[1]), 5)
+	}
+
+	// A stored run repeats its faults.
+	former := minuteOnFiveNodes()
+	former.Dialect = 2
+	s, err := readSteps(former, stall+"power, targets: all")
+	require.NoError(t, err)
+	require.False(t, s[0].Fault.(Disk).Crashable)
 }
 
 func TestOnlyFaultsThatCanMeetAreStacked(t *testing.T) {

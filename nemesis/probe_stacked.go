@@ -19,6 +19,36 @@ import (
 // hiddenByOthers is the observation of a probe that has nothing to look at.
 const hiddenByOthers = "other faults hide it from probes"
 
+// IsHidden reports whether the other faults keep a probe from seeing that f, a result of [Stacked], is in force. Such a probe
+// passes, but proves nothing.
+func IsHidden(f Fault) bool {
+	switch f := f.(type) {
+	case stacked:
+		return !slices.ContainsFunc(f.groups, f.showsOn)
+	case partlyHiddenClients:
+		return len(f.visible) == 0
+	}
+	return false
+}
+
+// showsOn reports whether a probe on the group's links would fail without the fault's injection.
+func (s stacked) showsOn(g linkGroup) bool {
+	if g.below.mayBeSilent() {
+		return false
+	}
+	if _, isCut := s.Fault.(Partition); isCut {
+		return true
+	}
+
+	// A limit above the present one changes nothing, and a reset needs a way back.
+	changesLinks := addTraffic(g.below.traffic, s.own.shaping) != g.below.traffic
+	hasWayBack := !g.back.mayBeSilent() || g.back.traffic.Reset
+	return changesLinks && hasWayBack && len(s.checksOn(g, InForce)) > 0
+}
+
+// mayBeSilent reports whether a probe may hear no packet at all on a link with these faults.
+func (l linkFaults) mayBeSilent() bool { return l.isCut || maySilence(l.traffic) }
+
 // A linkCheck looks for one effect on one group of links.
 type linkCheck struct {
 	probe  func(context.Context, cluster.Cluster, Wanted) (string, error)
@@ -42,9 +72,9 @@ func (g linkGroup) isSlow() bool { return longestDelay(g.below.traffic) > time.S
 // confirm is [Confirm] for a stacked fault. It repeats each check by itself, because each may fail by chance.
 //
 // The schedule waits for it, so a distant node would prolong every fault on its links. Slow links are therefore left to
-// the periodic probes, which nothing waits for, unless the fault has no others.
+// the periodic probes, which nothing waits for, unless the fault shows on no others.
 func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	if fast := slices.DeleteFunc(slices.Clone(s.groups), linkGroup.isSlow); len(fast) > 0 {
+	if fast := slices.DeleteFunc(slices.Clone(s.groups), linkGroup.isSlow); slices.ContainsFunc(fast, s.showsOn) {
 		s.groups = fast
 	}
 
@@ -60,7 +90,7 @@ func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want Wanted) (s
 // checks returns the checks that tell the wanted state of the fault from the other one.
 func (s stacked) checks(want Wanted) (all []linkCheck) {
 	for _, g := range s.groups {
-		if g.below.isCut || maySilence(g.below.traffic) {
+		if g.below.mayBeSilent() {
 			continue
 		}
 
