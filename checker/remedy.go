@@ -13,6 +13,7 @@ const (
 	MoreService Remedy = "more-service" // too few operations succeeded
 	MoreRules   Remedy = "more-rules"   // too many replies were not understood
 	DataOnDisk  Remedy = "data-on-disk" // the disk faults hit none of the data
+	MoreSpacing Remedy = "more-spacing" // other faults hid one kind of fault from the probes
 )
 
 // Advice returns r as a sentence for users of the senkei command, or "" if r is not a known remedy.
@@ -25,5 +26,6 @@ func (r Remedy) Advice() string {
 		MoreService: "Look up the errors in the report. If the store needs long to recover, run longer, with fewer faults.",
 		MoreRules:   "Look up the errors in the report. Each says why the client could not use the answer.",
 		DataOnDisk:  "Make the store keep its data in {{.Data}}, or name its data folder with --compose-data.",
+		MoreSpacing: "In the schedule, give that fault a time or a link of its own.",
 	}[r]
 }

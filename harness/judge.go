@@ -180,6 +180,7 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	r.Observed, r.Missed, r.Fired = t.Observed, t.Missed, t.Fired
 	r.Situations, r.Failover = t.Situations, t.Failover
 	r.Assertions, r.OnlyProgram = t.ProgramOutcome.Held, t.HasOnlyProgram()
+	t.uncountUnseenFaults(r.Faults)
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}

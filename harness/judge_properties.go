@@ -72,7 +72,7 @@ func standardChecks(own []nemesis.Kind) []standardCheck {
 
 		// Unknown if a kind of operation never succeeded, a requested kind of fault met no operation, or no two
 		// operations on a key overlapped. A run of scenes needs only the kinds that it got to, and a simulation of the
-		// profile mixed only some fault.
+		// profile mixed only some fault. In a written schedule, a fault that others hid from the probes does not count.
 		{watchCheck, withClients(withoutWatches(coverage(kinds)))},
 
 		{generalCheck, failuresHadNoEffect},
@@ -224,7 +224,8 @@ func coverage(kinds nemesis.Table) RunProperty {
 		if r.Test.maySkipFaults() && len(applied) > 0 {
 			return checker.Coverage(funcs, nil), nil
 		}
-		return checker.Coverage(funcs, slices.DeleteFunc(slices.Clone(r.Test.Nemesis), wasMomentary)), nil
+		required := slices.DeleteFunc(slices.Clone(r.Test.Nemesis), wasMomentary)
+		return r.Test.withoutUnseenFaults(checker.Coverage(funcs, required)), nil
 	}
 }
 

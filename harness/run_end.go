@@ -119,6 +119,7 @@ func (r *run) finish(p Parts) {
 		r.note(problemNote, "a crash that was not confirmed may have let the store take back unacknowledged writes")
 	}
 	r.note(warningNote, r.injector.Unobserved()...)
+	r.recordUnseenFaults()
 	r.recordMajority(p.Schedule)
 	r.noteExitAdvice()
 }

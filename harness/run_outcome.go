@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
+	"senkei/harness/loop"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/harness/recovery"
@@ -36,6 +37,7 @@ type outcome struct {
 	Fired                                   []int
 	Played, Missed, Unanswered, DisksUnused []string
 	PartialFaults                           []time.Duration
+	UnseenFaults                            []loop.UnseenFault
 	Deviations                              []nemesis.Deviation
 	Bypass                                  string
 	Outages                                 []Outage

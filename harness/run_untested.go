@@ -49,9 +49,10 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		Setup: r.situations.Setup, IsDescribed: t.isDescribed(), PromisesMajority: t.MajorityServes && t.isDescribed(),
 		ComparesReplicas: t.Replicas || t.traits().ChecksInvariants, ReportsSnapshots: r.situations.ReportsLogs(),
 
-		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.Dialect > 0, CanTestMajority: t.canTestMajority(),
+		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.hasWrittenSchedule(),
+		CanTestMajority: t.canTestMajority(),
 
-		Basics: r.situations.Basics(), Applied: r.injector.Applied(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),
+		Basics: r.situations.Basics(), Applied: r.injector.Seen(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),
 		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
 		FirstDelete: r.successes.firstDelete,
 	}

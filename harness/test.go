@@ -9,6 +9,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
 	"senkei/harness/expect"
+	"senkei/harness/loop"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/check/facts"
@@ -264,6 +265,8 @@ type Test struct {
 	Outages []Outage `json:"outages,omitempty" part:"outcome"`
 	// PartialFaults holds the times, in nanoseconds, of the recorded faults that are only a part of a failed injection.
 	PartialFaults []time.Duration `json:"partial_faults,omitempty" part:"outcome"`
+	// UnseenFaults lists the recorded faults that others hid from every probe. They do not count as tested.
+	UnseenFaults []loop.UnseenFault `json:"unseen_faults,omitempty" part:"outcome"`
 	// Deviations lists the periods in which a fault was unconfirmed, unhealed, late or skipped.
 	Deviations []nemesis.Deviation `json:"deviations,omitempty" part:"outcome"`
 	// Problems lists the failures of the harness or of a node that the history does not record. A run with
@@ -356,6 +359,9 @@ func (t Test) followsStore() bool {
 func (t Test) maySkipFaults() bool {
 	return t.traits().SimulatesPrograms() && t.Profile == nemesis.MixedProfile
 }
+
+// hasWrittenSchedule reports whether the run's faults were read from a user's schedule.
+func (t Test) hasWrittenSchedule() bool { return t.Dialect > 0 }
 
 // RecoveryTime returns how long the store may take to serve once no fault is in force.
 func (t Test) RecoveryTime() time.Duration { return cmp.Or(time.Duration(t.Recover), recoveryTimeout) }

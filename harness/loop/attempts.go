@@ -43,6 +43,7 @@ type attempt struct {
 
 	// The time in force.
 	expiry     expiry
+	isUnseen   bool // other faults have hidden it from every probe so far
 	probes     probeState
 	unobserved probeFailure // the first periodic probe that could not observe the fault
 	vanished   probeFailure // the periodic probe that found the fault gone
@@ -72,6 +73,9 @@ func (a *attempt) isPartial() bool { return a.part != nil }
 
 // isApplied reports whether the fault, or a part of it, is known to have been in force.
 func (a *attempt) isApplied() bool { return a.isConfirmed() || a.isPartial() }
+
+// isSeen reports whether the fault was applied, and a probe has seen that.
+func (a *attempt) isSeen() bool { return a.isApplied() && !a.isUnseen }
 
 // hasFired reports whether the fault took effect as it was meant to.
 func (a *attempt) hasFired() bool { return a.isConfirmed() && !a.missedPoint && a.request != ignored }
@@ -119,6 +123,40 @@ func (inj *Injector) Applied() (applied nemesis.Schedule) {
 		applied = append(applied, a.asApplied(now))
 	}
 	return applied.Sorted()
+}
+
+// Seen returns the faults of [Injector.Applied] without those of [Injector.Unseen]. Only these count as tested.
+func (inj *Injector) Seen() (seen nemesis.Schedule) {
+	now := inj.cluster.Now()
+	for _, a := range inj.faults.selectAttempts((*attempt).isSeen) {
+		seen = append(seen, a.asApplied(now))
+	}
+	return seen
+}
+
+// An UnseenFault was injected, but other faults hid it from the probes for all its time. It may have had an effect, but it
+// does not count as tested. Its JSON names are stored in a run's test.json.
+type UnseenFault struct {
+	Step int           `json:"step"` // from 1
+	Kind string        `json:"kind"`
+	At   time.Duration `json:"at"` // when its injection began
+}
+
+// WithoutUnseen returns those of a history's faults that are not among the unseen ones.
+func WithoutUnseen(faults []history.Span, unseen []UnseenFault) []history.Span {
+	return slices.DeleteFunc(slices.Clone(faults), func(s history.Span) bool {
+		return slices.Contains(unseen, UnseenFault{Step: s.ID, Kind: s.Kind, At: s.Start})
+	})
+}
+
+// Unseen returns the faults of [Injector.Applied] that no probe has seen.
+func (inj *Injector) Unseen() (unseen []UnseenFault) {
+	for _, a := range inj.faults.attempts {
+		if a.isUnseen {
+			unseen = append(unseen, UnseenFault{Step: a.step.id, Kind: a.fault.Kind(), At: a.begun})
+		}
+	}
+	return unseen
 }
 
 // Partial returns the times of those faults in [Injector.Applied] that are only a part of a failed injection.

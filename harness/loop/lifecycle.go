@@ -36,7 +36,10 @@ import (
 // into force, unless it is a simulation of the profile mixed, which needs only some fault. It is also unknown if a fault
 // vanished or was abandoned.
 //
-// But a fault that failed at any stage never counts as absent. The checks get its time from [Injector.Deviations]: its
+// A fault that others hide from the probes comes into force like any other, so that it heals on time. But it counts as a
+// test only once a probe has seen it; see [Injector.Unseen].
+//
+// A fault that failed at any stage never counts as absent. The checks get its time from [Injector.Deviations]: its
 // targets do not count as healthy, and a crash, a loss or a missed expectation that it may explain leaves the run unknown.
 //
 // A store that promises only crash-stop has one shortcut: its kills are never healed; see [lifecycle.leaveCrashed].
@@ -190,7 +193,9 @@ func (lc *lifecycle) inject(s *step, bound nemesis.Fault, now time.Duration) err
 		return err
 	}
 
-	lc.act("inject", s, injectAndConfirm(lc.stacked(s)), func(saw string, failure error) error {
+	stacked := lc.stacked(s)
+	lc.act("inject", s, injectAndConfirm(stacked), func(saw string, failure error) error {
+		a.isUnseen = failure == nil && nemesis.IsHidden(stacked)
 		return lc.finishInjection(s, saw, failure)
 	})
 	lc.notify(nemesis.OfStep(s.id, nemesis.Begins), now)

@@ -45,6 +45,8 @@ type probeState struct {
 	isRunning   bool
 	mismatches  int // how many probes in a row have found the fault gone
 	linkChanges int // how often another fault on the same links began to be injected or healed
+
+	hasLookedClearly bool // a periodic probe has run, or is running, while no other fault hid this one
 }
 
 // probeFailure is a periodic probe that failed. Its zero value stands for none.
@@ -149,14 +151,14 @@ func (lc *lifecycle) reportProbe(s *step, want nemesis.Wanted, saw string, failu
 // probeIfDue starts a periodic probe of the step's fault if one is due. It returns the time at which the next
 // probe is due. The result is never if a probe is running, or if the fault needs no probes.
 func (lc *lifecycle) probeIfDue(s *step, now time.Duration) time.Duration {
-	if lc.isSimulator() || s.stage != inForce {
+	if s.stage != inForce {
 		return never
 	}
 	a := s.attempt
 	if a.probes.isRunning || a.fault.Damage().Momentary {
 		return never
 	}
-	if due := a.probes.began + lc.probeInterval; due > now && a.probes.mismatches == 0 {
+	if due := lc.nextProbe(s); due > now {
 		return due
 	}
 	if lc.areLinksChanging(a.fault) {
@@ -164,14 +166,18 @@ func (lc *lifecycle) probeIfDue(s *step, now time.Duration) time.Duration {
 	}
 
 	a.probes.isRunning, a.probes.began = true, now
-	linkChanges := a.probes.linkChanges
-	lc.act("look at", s, lookAt(lc.stacked(s)), func(saw string, failure error) error {
+	linkChanges, stacked := a.probes.linkChanges, lc.stacked(s)
+	a.probes.hasLookedClearly = a.probes.hasLookedClearly || !nemesis.IsHidden(stacked)
+	lc.act("look at", s, lookAt(stacked), func(saw string, failure error) error {
 		a.probes.isRunning = false
 
 		// The result means nothing if the healing began, or the links changed, while the probe was running.
 		if a.healBegan != never || a.probes.linkChanges != linkChanges {
-			a.probes.mismatches = 0
+			a.probes.mismatches, a.probes.hasLookedClearly = 0, false
 			return nil
+		}
+		if failure == nil && !nemesis.IsHidden(stacked) {
+			a.isUnseen = false
 		}
 
 		// A probe can miss a fault by chance, so it is repeated at once. The healing waits for the answer.
@@ -183,6 +189,27 @@ func (lc *lifecycle) probeIfDue(s *step, now time.Duration) time.Duration {
 		return lc.finishProbe(s, saw, failure)
 	})
 	return never
+}
+
+// nextProbe returns when the fault of s, which is in force, is to be probed again.
+func (lc *lifecycle) nextProbe(s *step) time.Duration {
+	a := s.attempt
+	switch {
+	case a.probes.mismatches > 0, lc.hasComeIntoView(s):
+		return 0
+	case lc.isSimulator():
+		return never
+	}
+	return a.probes.began + lc.probeInterval
+}
+
+// hasComeIntoView reports whether the fault of s can be seen for the first time. It may end before the next periodic probe.
+func (lc *lifecycle) hasComeIntoView(s *step) bool {
+	// An extra probe would change the course of a stored simulation of programs.
+	if lc.service.version < 3 && !lc.isSimulator() {
+		return false
+	}
+	return s.attempt.isUnseen && !s.attempt.probes.hasLookedClearly && !nemesis.IsHidden(lc.stacked(s))
 }
 
 // finishProbe handles the result of a periodic probe, which checks that an injected fault is still in force.

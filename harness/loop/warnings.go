@@ -72,6 +72,23 @@ func (inj *Injector) Unobserved() (texts []string) {
 	return texts
 }
 
+// Hidden describes the steps of which no probe has seen any repetition, because other faults hid them.
+func (inj *Injector) Hidden() (texts []string) {
+	isSettled := map[*step]bool{}
+	for _, a := range inj.faults.selectAttempts((*attempt).isSeen) {
+		isSettled[a.step] = true
+	}
+
+	for _, a := range inj.faults.attempts {
+		if a.isUnseen && !isSettled[a.step] {
+			isSettled[a.step] = true
+			texts = append(texts, fmt.Sprintf("Step %d (%s) does not count as tested: other faults hid it from the probes.",
+				a.step.writtenNumber(), a.fault))
+		}
+	}
+	return texts
+}
+
 // Vanished describes the faults that disappeared before they were healed.
 func (inj *Injector) Vanished() (texts []string) {
 	for _, a := range inj.faults.attempts {

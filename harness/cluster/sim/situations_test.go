@@ -42,6 +42,23 @@ func newSceneTest(profile string, nodes int, length time.Duration) harness.Test 
 func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_ harness.Result, played []string) {
 	schedule, err := harness.Plan(test, nemesis.Kinds(), sim.Offers())
 	require.NoError(t, err)
+
+	result, dir := playSchedule(t, test, schedule, electionTimeout)
+	require.Equal(t, "valid", result.Verdict, result.Reason)
+	require.Empty(t, result.Missed)
+
+	test, err = dir.ReadTest()
+	require.NoError(t, err)
+	for _, scene := range test.Played {
+		played = append(played, nemesis.SceneName(scene))
+	}
+	return result, played
+}
+
+// playSchedule runs the given faults on state machines, and judges the run.
+func playSchedule(
+	t *testing.T, test harness.Test, schedule nemesis.Schedule, electionTimeout time.Duration,
+) (harness.Result, harness.Dir) {
 	test.Nemesis = schedule.Kinds()
 
 	const hop = 8 * time.Millisecond
@@ -63,15 +80,7 @@ func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_
 	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
 	result, err := harness.JudgeWith(t.Context(), dir, parts.Workload, options)
 	require.NoError(t, err)
-	require.Equal(t, "valid", result.Verdict, result.Reason)
-	require.Empty(t, result.Missed)
-
-	test, err = dir.ReadTest()
-	require.NoError(t, err)
-	for _, scene := range test.Played {
-		played = append(played, nemesis.SceneName(scene))
-	}
-	return result, played
+	return result, dir
 }
 
 func seenSituations(r harness.Result) (names []string) {

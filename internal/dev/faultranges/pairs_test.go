@@ -178,3 +178,22 @@ func TestALostInjectionOrHealingIsNoticedBesideAnotherFault(t *testing.T) {
 		}
 	}
 }
+
+func TestAHiddenFaultCountsOnlyOnceItIsSeen(t *testing.T) {
+	const partition = "at: 1s, for: 3s, fault: partition, targets: n1"
+	for delay, isSeen := range map[string]bool{
+		"at: 2s, for: 1s, targets: n1":     false,
+		"at: 2s, for: 1s, targets: n2":     true, // it has intact links too
+		"at: 2s, for: 2100ms, targets: n1": true, // it outlasts the partition
+		"at: 900ms, for: 2s, targets: n1":  true,
+	} {
+		s, err := readSteps(sim.Offers(), partition, delay+", fault: delay, delay: 50ms")
+		require.NoError(t, err)
+
+		inj, failures := simulate(t, s, func(w *sim.World) cluster.Cluster { return w })
+		assert.Empty(t, failures, delay)
+		assert.Len(t, inj.Applied(), 2, delay)
+		assert.Equal(t, isSeen, slices.Contains(inj.Seen().Kinds(), "delay"), delay)
+		assert.Equal(t, isSeen, len(inj.Hidden()) == 0, delay)
+	}
+}
