@@ -53,6 +53,7 @@ func (r *runtime) Start(
 	config.SharedLocalhost = cluster.SharesLocalhost(sys)
 	config.UnseededTimers = !r.job.Test.SeededTimers
 	config.KeepsLongDelays = r.keepsLongDelays
+	config.ResetsCrossCuts = r.job.Test.LoopVersion < 3
 	if r.job.Probe != nil {
 		config.Probe = *r.job.Probe
 	}

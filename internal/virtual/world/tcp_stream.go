@@ -92,6 +92,11 @@ func (st *stream) deliver() {
 		return
 	}
 	if st.link.traffic.Reset {
+		isUnheard := w.link(st.target, st.from.host).cut && !w.config.ResetsCrossCuts
+		if isUnheard {
+			st.retransmit(w.now)
+			return
+		}
 		st.segments = nil
 		st.resetBothEnds()
 		return

@@ -113,6 +113,17 @@ func init() {
 		expect(errors.Is(err, os.ErrDeadlineExceeded) && n < 5<<20, n, err)
 	}
 
+	scenarios["no reset crosses a cut"] = func() {
+		h := host("n1")
+		start(h, "echo")
+		conn := must(net.Dial("tcp", "n1:7"))
+		must(roundTrip(conn))
+		w.Shape(w.Client(), h, cluster.Traffic{Reset: true})
+		w.Cut(h, w.Client())
+		_, err := roundTrip(conn)
+		expect(errors.Is(err, os.ErrDeadlineExceeded), err)
+	}
+
 	scenarios["a shaped link delays and resets"] = func() {
 		h := host("n1")
 		start(h, "echo")
