@@ -122,7 +122,13 @@ func TestPacketFaultsArePlayedOnTopOfEachOther(t *testing.T) {
 			t.Run(spike+" on "+standing, func(t *testing.T) {
 				enterWithSchedule(t, "at: 1s, for: 4s, fault: "+standing, "at: 2s, for: 1s, targets: n1, fault: "+spike)
 				code, stdout, stderr := senkei(strings.Fields("run --runtime sim --seed 1 --time 8s --rate 20 --schedule steps.yaml")...)
-				require.Zero(t, code, stdout+stderr)
+
+				// Order and rate show only in a burst of packets, which a flapping link does not get.
+				if isHidden := standing == "flap" && (spike == "bandwidth" || spike == "reorder"); isHidden {
+					require.Contains(t, stdout, "no "+spike+" fault was seen in force")
+				} else {
+					require.Zero(t, code, stdout+stderr)
+				}
 				require.Contains(t, stdout, "steps.yaml: line 2 is read as")
 
 				played, err := harness.Dir("store/latest").Schedule(nemesis.Kinds())
