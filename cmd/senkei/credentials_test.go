@@ -62,7 +62,7 @@ func TestNoFileHoldsACredential(t *testing.T) {
 	for _, dir := range []string{local, simulated} {
 		require.Contains(t, s.read(dir, "bug-report.md"), "mode=strings")
 		require.Contains(t, s.read(dir, "bug-report.md"), "ADMIN_PASSWORD: $ADMIN_PASSWORD")
-		require.Regexp(t, `1 node starts with .*"--mode=strings".*"PIN_TOKEN=x"`, s.read(dir, "nodes/n1.log"))
+		require.Regexp(t, `1 node starts with .*"--mode=strings".*"PIN_TOKEN=\$PIN_TOKEN"`, s.read(dir, "nodes/n1.log"))
 		require.Contains(t, s.read(dir, "history.jsonl"), `"node":"n1"`)
 		require.Equal(t, "term 1\n", s.read(dir, "data/n1/journal"))
 	}

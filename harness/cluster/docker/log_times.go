@@ -17,11 +17,13 @@ var _ traits.LogTimer = (*Cluster)(nil)
 
 // LogTimes calls note for each message in the output of [Cluster.Log], with the offset of its end and the daemon's time.
 func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(size int64, at time.Time)) error {
-	var size int64
+	// The offsets are those of the saved log, whose secrets are masked.
+	var size byteCounter
+	masked := c.secrets.NewLogWriter(&size)
 	w := stampWriter(func(text []byte, at time.Time) error {
-		size += int64(len(text))
-		note(size, at)
-		return nil
+		_, err := masked.Write(text)
+		note(int64(size), at)
+		return err
 	})
 	for _, p := range c.nodes[id].programs {
 		for _, name := range p.containers() {
@@ -36,6 +38,14 @@ func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(siz
 		}
 	}
 	return nil
+}
+
+// byteCounter is a writer that only counts.
+type byteCounter int64
+
+func (c *byteCounter) Write(text []byte) (int, error) {
+	*c += byteCounter(len(text))
+	return len(text), nil
 }
 
 // stampWriter takes one message, led by its timestamp, with each call of Write, and gets the two parts.

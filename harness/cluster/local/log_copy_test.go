@@ -27,10 +27,10 @@ func TestASecretNeverReachesTheSavedLog(t *testing.T) {
 	// Whole lines arrive while the node runs. The unfinished one waits, because it may end within a secret.
 	_, err = log.WriteString("saw sesame42\nand sesa")
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return saved() == "saw $KEY****\n" }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return saved() == "saw $KEY\n" }, time.Minute, time.Millisecond)
 
 	_, err = log.WriteString("me42")
 	require.NoError(t, err)
 	require.NoError(t, c.closeLogCopies())
-	require.Equal(t, "saw $KEY****\nand $KEY****", saved())
+	require.Equal(t, "saw $KEY\nand $KEY", saved())
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/goccy/go-yaml/ast"
 
@@ -174,11 +175,13 @@ func (d *Description) hasCommands() bool {
 	return len(d.userPrograms())+len(d.Faults)+len(d.Logs.Read) > 0 || containsValue(reflect.ValueOf(d), isCommand)
 }
 
-// addInheritedCredentials adds the credentials in this process's environment.
+// addInheritedCredentials adds the credentials in this process's environment. Most are unrelated to the store, so it skips
+// numbers, which the store's own numbers could equal.
 func (s *secrets) addInheritedCredentials() {
 	for _, variable := range slices.Sorted(slices.Values(os.Environ())) {
 		name, value, _ := strings.Cut(variable, "=")
-		s.values.Add(redact.Setting{Name: name, Value: value})
+		if strings.ContainsFunc(value, unicode.IsLetter) {
+			s.values.Add(redact.Setting{Name: name, Value: value})
+		}
 	}
-	s.update()
 }

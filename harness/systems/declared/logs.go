@@ -46,12 +46,14 @@ func (d *Description) SetDefaultAssertionFile(path string) {
 }
 
 // LogChecks implements cluster.LogSource.
-func (s *System) LogChecks() cluster.LogChecks { return s.d.Logs.checks() }
+func (s *System) LogChecks() cluster.LogChecks { return s.d.logChecks() }
 
-func (l Logs) checks() cluster.LogChecks {
+// logChecks returns the checks as a run stores them, without secrets.
+func (d *Description) logChecks() cluster.LogChecks {
+	l := d.Logs
 	expressions := func(patterns []Pattern) (all []string) {
 		for _, p := range patterns {
-			all = append(all, p.String())
+			all = append(all, d.redact(p.String()))
 		}
 		return all
 	}

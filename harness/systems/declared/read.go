@@ -74,15 +74,14 @@ func (d *Description) read(text []byte, name string, set map[string]string) (*De
 	if err == nil {
 		err = d.validate()
 	}
-	if err == nil && !d.isKnown {
-		d.secrets.findCredentialsInComments(string(text))
-	}
-	if err == nil {
-		err = d.settleSecrets()
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%s%w", name, d.redactError(formatWithPosition(err)))
 	}
+
+	if !d.isKnown {
+		d.secrets.findCredentialsInComments(string(text))
+	}
+	d.settleSecrets()
 	return d, nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"unicode"
 
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
@@ -32,11 +31,12 @@ var secretReference = regexp.MustCompile(`^` + secretPrefix + `([A-Za-z_][A-Za-z
 // output of client programs.
 type secrets struct {
 	*redact.Redactor
-	values    redact.Set
-	public    []string // see [redact.New]
-	sources   []string // the environment variables to which variables refer
-	variables []string // the variables that hold a secret
-	missing   []error  // one for each required environment variable that is empty
+	values      redact.Set
+	public      []string         // see [redact.New]
+	logPatterns []*regexp.Regexp // see [redact.Redactor.WithLogPatterns]
+	sources     []string         // the environment variables to which variables refer
+	variables   []string         // the variables that hold a secret
+	missing     []error          // one for each required environment variable that is empty
 }
 
 // resolve replaces each value of the form env:NAME in vars with the value of that environment variable, and
@@ -94,34 +94,25 @@ func (s *secrets) addFromVariable(name string, setting redact.Setting) {
 }
 
 // update makes the Redactor mask the present values.
-func (s *secrets) update() { s.Redactor = redact.New(s.values, s.public...) }
+func (s *secrets) update() {
+	s.Redactor = redact.New(s.values, s.public...).WithLogPatterns(s.logPatterns)
+}
 
-// settleSecrets completes the secrets once d has been decoded, and keeps them out of the fields that a run stores.
-func (d *Description) settleSecrets() error {
-	patterns := slices.Concat(d.Logs.Fail, d.Logs.Allow)
-
-	// A password may equal a name, as "postgres" often does, or a word of a sentence.
+// settleSecrets completes the secrets once d has been decoded, and masks them in the sentences that a run stores.
+func (d *Description) settleSecrets() {
 	s := &d.secrets
-	s.public = append(d.Programs(), d.System.text, d.Clients.User.text, d.Clients.Database.text, d.folder, d.source)
-	sentences := d.About.text + " " + d.Promise.Note.text
-	for _, p := range patterns {
-		sentences += " " + p.String()
+	for _, p := range slices.Concat(d.Logs.Fail, d.Logs.Allow) {
+		s.logPatterns = append(s.logPatterns, p.Regexp)
 	}
-	s.public = append(s.public, strings.FieldsFunc(sentences, func(r rune) bool { return !unicode.IsLetter(r) })...)
-	s.update()
 
+	// A password often equals one of these names, as "postgres" does.
+	s.public = append(d.Programs(), d.System.text, d.Clients.User.text, d.Clients.Database.text)
 	if d.hasCommands() {
 		s.addInheritedCredentials()
 	}
-	d.About.text, d.Promise.Note.text = d.redact(d.About.text), d.redact(d.Promise.Note.text)
+	s.update()
 
-	// The logs are searched after they have been masked, so such a pattern would never match.
-	for _, p := range patterns {
-		if text := p.String(); d.redact(text) != text || text != "" && slices.Contains(slices.Collect(maps.Values(s.values)), text) {
-			return p.errorf("this pattern holds a secret, which the logs of a run do not: match the words around it")
-		}
-	}
-	return nil
+	d.About.text, d.Promise.Note.text = d.redact(d.About.text), d.redact(d.Promise.Note.text)
 }
 
 // AddSecrets adds the credentials among settings that the store gets from elsewhere, such as a compose file. It must be

@@ -94,7 +94,6 @@ func TestMistakesWithSecrets(t *testing.T) {
 
 	t.Setenv("TEST_TOKEN", "hunter2")
 	for text, want := range map[string]string{
-		secretDescription + `logs: {fail: ["bad {{.Vars.token}}"]}`:                "this pattern holds a secret",
 		secretDescription + `form: [{http: "{{.Vars.token}}"}]`:                    `"$TEST_TOKEN" is not a request`,
 		strings.Replace(secretDescription, "env:TEST_TOKEN", "env:$TEST_TOKEN", 1): "without $",
 	} {
@@ -105,6 +104,15 @@ func TestMistakesWithSecrets(t *testing.T) {
 	d, err := ReadKnown("postgresql", map[string]string{"password": "env:TEST_TOKEN"})
 	require.NoError(t, err)
 	require.Equal(t, "hunter2", d.Clients.Password.text)
+}
+
+func TestTheFieldsThatARunStoresAreMasked(t *testing.T) {
+	t.Setenv("TEST_TOKEN", "hunter2")
+	d := read(t, secretDescription+`about: "behind {{.Vars.token}}"
+logs: {fail: ["leaked {{.Vars.token}}"]}`)
+	require.Equal(t, "behind $TEST_TOKEN", d.About.text)
+	require.Equal(t, []string{"leaked $TEST_TOKEN"}, d.logChecks().Fail)
+	require.Equal(t, `leaked $TEST_TOKEN (before masking, this line matched: "leaked $TEST_TOKEN")`, d.Secrets().LogLine("leaked hunter2"))
 }
 
 func TestRoleVarsCanBeSecrets(t *testing.T) {

@@ -80,7 +80,7 @@ func New(d *Description, o Options) cluster.System {
 		values:    newValueMasker(d.secrets),
 		registers: newRegisterTracker(d),
 		stderr:    stderrLog{path: o.Said, remaining: maxStderrBytes},
-		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact, Logs: d.Logs.checks()},
+		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact, Logs: d.logChecks()},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,

@@ -4,28 +4,93 @@ import (
 	"bytes"
 	"io"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+
+	"senkei/internal/base/logline"
 )
 
-// This file masks logs. A run dates the lines of a log by their offsets, so each mask is exactly as long as its secret:
-// $TOKEN*** replaces nine bytes, and $*** four.
+// This file masks logs. A run is judged by its saved logs, and a user's pattern may match a line only with its secret, or
+// only with its mask. Such a line gets a note that lists the patterns which really matched:
+//
+//	cluster $TOKEN has split (before masking, this line matched: "cluster \\w+ has split")
 
-const (
-	// paddingMin asterisks end a mask, so that it is not confused with other text that begins with a dollar sign.
-	paddingMin = 2
-	// A line of more than lineBytesMax is written in pieces. The last overlapBytes of each are searched again with the next.
-	lineBytesMax = 1 << 20
-	overlapBytes = 16 << 10
-)
+const matchesNote = " (before masking, this line matched:"
 
-var paddedMask = regexp.MustCompile(`\$\w*\*\*+`)
+// lineBytesMax is the length from which a line is masked in pieces. No verdict rests on the rest of such a line.
+const lineBytesMax = 16 << 20
+
+// WithLogPatterns returns a copy of r that preserves, in logs, which of the patterns match a line; see [MatchesLine].
+func (r *Redactor) WithLogPatterns(patterns []*regexp.Regexp) *Redactor {
+	if r == nil {
+		return nil
+	}
+	copied := *r
+	copied.logPatterns = patterns
+	return &copied
+}
+
+// LogLine masks one line of a log, which has no line break.
+func (r *Redactor) LogLine(line string) string {
+	masked := r.Text(line)
+	if masked == line {
+		return line
+	}
+
+	var matched strings.Builder
+	isChanged := false
+	for _, pattern := range r.logPatterns {
+		// A pattern that was copied from a report spells the mask.
+		spellsMask := strings.Contains(pattern.String(), `\$`)
+		matches := matchesPlain(pattern, line) || spellsMask && matchesPlain(pattern, masked)
+
+		// The run stores the pattern masked, and a later check has only that form.
+		stored := r.Text(pattern.String())
+		if matches {
+			matched.WriteString(" " + strconv.Quote(stored))
+		}
+		isChanged = isChanged || matches != matchesPlain(pattern, masked) || matches && stored != pattern.String()
+	}
+
+	if !isChanged {
+		return masked
+	}
+	if matched.Len() == 0 {
+		matched.WriteString(" no pattern")
+	}
+	return masked + matchesNote + matched.String() + ")"
+}
+
+// MatchesLine reports whether one of the patterns matched a line of a saved log before that was masked, with or without
+// its colour codes.
+func MatchesLine(patterns []*regexp.Regexp, line string) bool {
+	_, matched, hasNote := strings.Cut(line, matchesNote)
+	return slices.ContainsFunc(patterns, func(pattern *regexp.Regexp) bool {
+		if hasNote {
+			return strings.Contains(matched, " "+strconv.Quote(pattern.String()))
+		}
+		return matchesPlain(pattern, line)
+	})
+}
+
+// TrimNote returns a line of a saved log without the note on the patterns that it matched.
+func TrimNote(line string) string {
+	line, _, _ = strings.Cut(line, matchesNote)
+	return line
+}
+
+func matchesPlain(pattern *regexp.Regexp, line string) bool {
+	plain := logline.Plain(line)
+	return pattern.MatchString(line) || len(plain) < len(line) && pattern.MatchString(plain)
+}
 
 // A LogWriter masks the secrets in a log on its way to another writer. It holds back a line until that is complete, so
 // the caller must call Flush in the end.
 type LogWriter struct {
 	secrets *Redactor
 	out     io.Writer
-	pending []byte
+	pending []byte // the beginning of a line
 }
 
 // NewLogWriter returns a LogWriter that writes to out.
@@ -37,65 +102,31 @@ func (w *LogWriter) Write(text []byte) (int, error) {
 		return w.out.Write(text)
 	}
 
-	w.pending = append(w.pending, text...)
-	end := bytes.LastIndexByte(text, '\n')
-	switch {
-	case end >= 0:
-		complete := len(w.pending) - len(text) + end + 1
-		return len(text), w.emit(complete, complete)
-	case len(w.pending) > lineBytesMax:
-		return len(text), w.emit(len(w.pending), len(w.pending)-overlapBytes)
+	var masked strings.Builder
+	if end := bytes.LastIndexByte(text, '\n') + 1; end > 0 {
+		for line := range strings.Lines(string(w.pending) + string(text[:end])) {
+			content := strings.TrimRight(line, "\r\n")
+			masked.WriteString(w.secrets.LogLine(content))
+			masked.WriteString(line[len(content):])
+		}
+		w.pending = append(w.pending[:0], text[end:]...)
+	} else {
+		w.pending = append(w.pending, text...)
 	}
-	return len(text), nil
+
+	if len(w.pending) > lineBytesMax {
+		piece, rest := w.secrets.Stream(string(w.pending))
+		masked.WriteString(piece)
+		w.pending = append(w.pending[:0], rest...)
+	}
+
+	_, err := io.WriteString(w.out, masked.String())
+	return len(text), err
 }
 
 // Flush writes the last line, if that has no end.
-func (w *LogWriter) Flush() error { return w.emit(len(w.pending), len(w.pending)) }
-
-// emit masks the first searched bytes that are pending, and writes the first written ones.
-func (w *LogWriter) emit(searched, written int) error {
-	for line := range bytes.Lines(w.pending[:searched]) {
-		// A secret may end in a line break, which must stay.
-		for _, m := range w.secrets.Find(string(bytes.TrimRight(line, "\r\n"))) {
-			copy(line[m.Start:], pad(m.Mask, m.End-m.Start))
-		}
-	}
-
-	_, err := w.out.Write(w.pending[:written])
-	w.pending = append(w.pending[:0], w.pending[written:]...)
+func (w *LogWriter) Flush() error {
+	_, err := io.WriteString(w.out, w.secrets.LogLine(string(w.pending)))
+	w.pending = nil
 	return err
-}
-
-// pad returns mask with the given length. It drops a name that does not fit.
-func pad(mask string, length int) string {
-	switch {
-	case length <= paddingMin:
-		return strings.Repeat("x", length)
-	case length < len(mask)+paddingMin:
-		mask = "$"
-	}
-	return mask + strings.Repeat("*", length-len(mask))
-}
-
-// TrimPadding removes the padding from the named masks in a line that a [LogWriter] has written.
-func TrimPadding(line string) string {
-	return replaceMasks(line, func(mask string) string {
-		if name := strings.TrimRight(mask, "*"); name != "$" {
-			return name
-		}
-		return mask
-	})
-}
-
-// MasksAsLetters replaces each mask in such a line by as many letters. A pattern such as `token=\w+` then matches the line
-// as it did with the secret.
-func MasksAsLetters(line string) string {
-	return replaceMasks(line, func(mask string) string { return strings.Repeat("x", len(mask)) })
-}
-
-func replaceMasks(line string, replacement func(mask string) string) string {
-	if !strings.Contains(line, "**") {
-		return line
-	}
-	return paddedMask.ReplaceAllStringFunc(line, replacement)
 }

@@ -2,6 +2,7 @@ package redact
 
 import (
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -21,25 +22,44 @@ func maskLog(t *testing.T, r *Redactor, log string, size int) string {
 	return out.String()
 }
 
-func TestAMaskedLogKeepsItsOffsets(t *testing.T) {
-	r := New(Set{"KEY": "sesame/42\n", "LONG_NAME": "hunter2", "PIN": "1"})
-	const log = "saw sesame/42\r\n\x1b[1mhunter2 \x1b[2mpassword=\x1b[0m1\n\xff n1 term 1\nsesame%2F42"
-	const want = "saw $KEY*****\r\n\x1b[1m$****** \x1b[2mpassword=\x1b[0mx\n\xff n1 term 1\n$KEY*******"
+func TestALogIsMaskedHoweverItArrives(t *testing.T) {
+	r := New(Set{"KEY": "sesame/42\n", "TOKEN": "hunter2", "PASSWORD": "1"})
+	const log = "saw sesame/42\r\n\x1b[1mhunter2 \x1b[2mpassword=\x1b[0m1\n\xff n1 has token=1\nsesame%2F42"
+	const want = "saw $KEY\r\n\x1b[1m$TOKEN \x1b[2mpassword=\x1b[0m$PASSWORD\n\xff n1 has token=1\n$KEY"
 	for size := 1; size <= len(log); size++ {
 		require.Equal(t, want, maskLog(t, r, log, size))
 	}
 	require.Equal(t, log, maskLog(t, nil, log, 3))
 }
 
-func TestASecretIsMaskedAnywhereInAnEndlessLine(t *testing.T) {
-	log := strings.Repeat("sesame42 ", 2*lineBytesMax/9)
-	require.True(t, strings.ReplaceAll(log, "sesame42", "$KEY****") == maskLog(t, New(Set{"KEY": "sesame42"}), log, 4099))
+func TestASecretIsMaskedWhereAnEndlessLineIsCut(t *testing.T) {
+	filler := strings.Repeat("x", lineBytesMax-2)
+	require.True(t, filler+"$KEY" == maskLog(t, New(Set{"KEY": "sesame42"}), filler+"sesame42", lineBytesMax+1))
 }
 
-func TestMasksAreShortenedForQuotationAndSpelledForPatterns(t *testing.T) {
-	const line = "a=$KEY**** b=$**** costs $5 ** $*"
-	require.Equal(t, "a=$KEY b=$**** costs $5 ** $*", TrimPadding(line))
-	require.Equal(t, "a=xxxxxxxx b=xxxxx costs $5 ** $*", MasksAsLetters(line))
+func TestMaskingDoesNotChangeWhichPatternsMatchALine(t *testing.T) {
+	var patterns []*regexp.Regexp
+	for _, expression := range []string{`cluster \w+-\d+ split$`, `blue-42 .* split`, `(?i)token`, `split`, `"(calm|blue-42)"`} {
+		patterns = append(patterns, regexp.MustCompile(expression))
+	}
+	r := New(Set{"TOKEN": "blue-42"}).WithLogPatterns(patterns)
+
+	for _, line := range []string{"cluster blue-42 split", "blue-42 has split", "saw blue-42", `"calm"`, `"blue-42"`, "a token"} {
+		saved := r.LogLine(line)
+		require.NotContains(t, saved, "blue-42")
+		require.Equal(t, r.Text(line), TrimNote(saved))
+		for _, pattern := range patterns {
+			stored := regexp.MustCompile(r.Text(pattern.String()))
+			require.Equal(t, pattern.MatchString(line), MatchesLine([]*regexp.Regexp{stored}, saved), "%s in %s", pattern, saved)
+		}
+	}
+}
+
+func TestAPatternFromAReportMatchesItsMaskedLine(t *testing.T) {
+	patterns := []*regexp.Regexp{regexp.MustCompile(`bad \$TOKEN`)}
+	saved := New(Set{"TOKEN": "blue-42"}).WithLogPatterns(patterns).LogLine("bad blue-42")
+	require.Equal(t, "bad $TOKEN", saved)
+	require.True(t, MatchesLine(patterns, saved))
 }
 
 func BenchmarkLogWriter(b *testing.B) {

@@ -8,28 +8,36 @@ import (
 	"unicode"
 )
 
-// This file tells credentials from other settings. The last word of a name decides, because it says what the value is:
-// DB_PASSWORD holds a password, whereas password_file and token_ttl hold a path and a duration.
+// This file tells credentials from other settings. Mostly the last word of a name decides, because it says what the value
+// is: DB_PASSWORD holds a password, whereas password_file and token_ttl hold a path and a duration.
 
 var (
-	// credentialEndings end the last word of a credential's name. They need not be words of their own, as in PGPASSWORD.
+	// credentialEndings end a word for a credential, which may be run together with another, as in PGPASSWORD.
 	credentialEndings = []string{
-		"password", "passwd", "passphrase", "secret", "token", "credential", "credentials", "authorization", "cookie",
-		"requirepass", "masterauth", "apikey", "accesskey", "secretkey", "privatekey",
+		"accesskey", "apikey", "apikeys", "authorization", "bearer", "cookie", "credential", "credentials", "jwt", "masterauth",
+		"pass", "passphrase", "passwd", "password", "passwords", "privatekey", "pw", "pwd", "secret", "secretkey", "secrets",
+		"token",
 	}
-	// credentialWords count only as whole words, because "bypass" and "OLDPWD" end in them.
-	credentialWords = []string{"pass", "pw", "pwd", "jwt", "bearer"}
-	// keyQualifiers make a key a credential. In a store, most other keys name data.
-	keyQualifiers = []string{
-		"access", "account", "admin", "api", "auth", "client", "encrypt", "encryption", "hmac", "license", "master", "private",
-		"root", "secret", "session", "shared", "signing",
+	// lookalikes end in the same way, but are no such words.
+	lookalikes = []string{"bypass", "compass", "oldpwd"}
+	// dataQualifiers make a key or a token a part of the data, or public.
+	dataQualifiers = []string{
+		"cache", "continuation", "counter", "data", "end", "fence", "fencing", "first", "hash", "health", "idempotency", "last",
+		"leader", "lock", "max", "min", "page", "partition", "primary", "probe", "public", "range", "routing", "row", "shard",
+		"sort", "start",
 	}
-	// dataQualifiers make a key a part of the data, or public.
-	dataQualifiers = []string{"cache", "end", "hash", "partition", "primary", "public", "range", "routing", "shard", "sort", "start"}
+	// attributeWords name a fact about a credential.
+	attributeWords = []string{
+		"algorithm", "backend", "dir", "encryption", "endpoint", "env", "expiry", "file", "format", "header", "interval",
+		"lifetime", "method", "mode", "name", "path", "prefix", "timeout", "ttl", "type", "uri", "url",
+	}
 	// formWords say only in which form a value is given, as in ACCESS_KEY_ID.
 	formWords = []string{"b", "base", "hash", "hex", "id", "value"}
-	// switches turn a feature on or off, as in use_token=false.
-	switches = []string{"true", "false", "on", "off", "yes", "no", "none", "null", "nil", "enabled", "disabled", "required"}
+	// modes choose a feature, as in use_token=false and client_auth=optional.
+	modes = []string{
+		"argon2", "basic", "bcrypt", "certificate", "disabled", "enabled", "false", "md5", "mtls", "nil", "no", "none", "null",
+		"off", "on", "optional", "require", "required", "scram-sha-256", "sha256", "true", "trust", "yes",
+	}
 )
 
 // nameWord matches one word of a name such as DB_PASSWORD, x-api-key or authToken.
@@ -40,7 +48,7 @@ type nameClass int
 
 const (
 	harmlessName  nameClass = iota
-	ambiguousName           // such as key or auth, which may also name a row or a method
+	ambiguousName           // such as key or password_admin, which may also name a row or a user
 	credentialName
 )
 
@@ -61,17 +69,23 @@ func classify(name string) nameClass {
 		qualifier = words[len(words)-2]
 	}
 
-	// A capital may begin the last word after an abbreviation, as in DBPassword.
-	endsIn := func(ending string) bool { return strings.HasSuffix(qualifier+last, ending) }
 	switch {
-	case slices.Contains(credentialWords, last), slices.ContainsFunc(credentialEndings, endsIn):
+	case slices.Contains(attributeWords, last), slices.Contains(lookalikes, last):
+		return harmlessName
+	case (last == "key" || last == "token") && slices.Contains(dataQualifiers, qualifier):
+		return harmlessName
+	case isCredentialWord(qualifier + last): // a capital may split a word after an abbreviation, as in DBPassword
 		return credentialName
-	case last == "key" && slices.Contains(keyQualifiers, qualifier):
+	case (last == "key" || last == "auth") && qualifier != "":
 		return credentialName
-	case last == "key" && !slices.Contains(dataQualifiers, qualifier), last == "auth", last == "signature":
+	case slices.Contains([]string{"auth", "key", "session", "sig"}, last), slices.ContainsFunc(words, isCredentialWord):
 		return ambiguousName
 	}
 	return harmlessName
+}
+
+func isCredentialWord(word string) bool {
+	return slices.ContainsFunc(credentialEndings, func(ending string) bool { return strings.HasSuffix(word, ending) })
 }
 
 // IsCredential reports whether a field, header, variable, flag or query parameter holds a credential. If the name has
@@ -79,7 +93,7 @@ func classify(name string) nameClass {
 func IsCredential(name, value string) bool {
 	value = strings.TrimSpace(value)
 	isKeyFile := slices.Contains([]string{".key", ".pem", ".crt", ".jks", ".p12"}, filepath.Ext(value))
-	if value == "" || isKeyFile || slices.Contains(switches, strings.ToLower(value)) {
+	if value == "" || isKeyFile || slices.Contains(modes, strings.ToLower(value)) {
 		return false
 	}
 
@@ -87,9 +101,9 @@ func IsCredential(name, value string) bool {
 	return class == credentialName || class == ambiguousName && LooksGenerated(value)
 }
 
-// LooksGenerated reports whether value is unlike a word, a number or a path: it mixes letters and digits, or is very long.
+// LooksGenerated reports whether value is unlike a word, a number or a path: it mixes letters and digits, or is long.
 func LooksGenerated(value string) bool {
-	const mixedMin, lettersMin = 6, 20
+	const mixedMin, lettersMin = 6, 10
 
 	if strings.HasPrefix(value, "/") || !strings.ContainsFunc(value, unicode.IsLetter) {
 		return false

@@ -37,8 +37,8 @@ func mayFollowLabel(before string) bool {
 }
 
 // isLabelled reports whether the text between before and after is a whole value that is presented as a credential, as in
-// password=1, "token": "1", [--password, 1] and redis://user:1@host.
-func isLabelled(before, after string) bool {
+// password=1, "token": "1", [--password, 1] and redis://user:1@host. mask has the name of the secret.
+func isLabelled(mask, before, after string) bool {
 	const labelBytesMax = 96
 
 	if after != "" && isAlphanumeric(after[0]) {
@@ -61,8 +61,20 @@ func isLabelled(before, after string) bool {
 	name := label[start:]
 
 	// A comma or a new line ends a setting, unless it separates the words of a command.
-	endsSetting := strings.ContainsAny(between, ",-\n") && !strings.HasPrefix(name, "-")
-	return between != "" && !endsSetting && (classify(name) == credentialName || name == "AUTH")
+	isFlag := strings.HasPrefix(name, "-")
+	if between == "" || strings.ContainsAny(between, ",-\n") && !isFlag {
+		return false
+	}
+
+	// Stores also number their fencing tokens, and log "token 1" or "token=1". That is no place for a password.
+	if strings.HasSuffix(strings.ToLower(name), "token") {
+		isPassword := strings.Contains(mask, "PASS") || strings.Contains(mask, "PW")
+		isProse := between == " " && !isFlag
+		if isPassword || isProse {
+			return false
+		}
+	}
+	return classify(name) == credentialName || name == "AUTH"
 }
 
 func isAlphanumeric(b byte) bool { return 'a' <= lower(b) && lower(b) <= 'z' || '0' <= b && b <= '9' }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -28,6 +29,8 @@ const MinFragment = 4
 type Redactor struct {
 	forms  []form
 	starts bytePairs // of all forms
+
+	logPatterns []*regexp.Regexp // see WithLogPatterns
 }
 
 // New returns a Redactor for the given secrets. The map holds each secret's value under its name. For
@@ -91,21 +94,15 @@ func (r *Redactor) Text(text string) string {
 }
 
 // OccursIn reports whether data holds a secret.
-func (r *Redactor) OccursIn(data []byte) bool { return r != nil && len(r.Find(string(data))) > 0 }
-
-// A Match is an occurrence of a secret in a text.
-type Match struct {
-	Start, End int    // byte offsets
-	Mask       string // its replacement, such as $TOKEN
+func (r *Redactor) OccursIn(data []byte) bool {
+	text := string(data)
+	return r.Text(text) != text
 }
 
-// Find returns the occurrences that [Redactor.Text] would mask, in order.
-func (r *Redactor) Find(text string) []Match {
-	if r == nil {
-		return nil
-	}
-	matches, _ := r.find(text, false)
-	return matches
+// An occurrence is a secret in a text.
+type occurrence struct {
+	start, end int    // byte offsets
+	mask       string // its replacement, such as $TOKEN
 }
 
 // mask masks the secrets in text. If more text may follow, it stops where a secret may begin that the end of the text
@@ -115,17 +112,21 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 		return text, ""
 	}
 	matches, end := r.find(text, moreFollows)
+	if len(matches) == 0 {
+		return text[:end], text[end:]
+	}
+
 	var out strings.Builder
 	copied := 0
 	for _, m := range matches {
-		out.WriteString(text[copied:m.Start] + m.Mask)
-		copied = m.End
+		out.WriteString(text[copied:m.start] + m.mask)
+		copied = m.end
 	}
 	return out.String() + text[copied:end], text[end:]
 }
 
 // find returns the occurrences of secrets in text, and the offset at which it stopped; see mask.
-func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int) {
+func (r *Redactor) find(text string, moreFollows bool) (matches []occurrence, end int) {
 	hasEllipsis := strings.Contains(text, "…")
 	for i := 0; i < len(text); {
 		afterEllipsis := hasEllipsis && (strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… "))
@@ -138,7 +139,7 @@ func (r *Redactor) find(text string, moreFollows bool) (matches []Match, end int
 			return matches, i
 		}
 		if length > 0 {
-			matches = append(matches, Match{Start: i, End: i + length, Mask: mask})
+			matches = append(matches, occurrence{i, i + length, mask})
 		}
 		i += max(length, 1)
 	}
@@ -162,7 +163,7 @@ func (r *Redactor) secretAtStart(before, text string, headless bool) (length int
 		for start := range lastStart + 1 {
 			n, cut := match(text, f.characters[start:])
 			unfinished = unfinished || cut
-			if n > length && (!f.needsLabel || isLabelled(before, text[n:])) {
+			if n > length && (!f.needsLabel || isLabelled(f.mask, before, text[n:])) {
 				length, mask = n, f.mask
 			}
 		}

@@ -33,11 +33,23 @@ var (
 	bareValue = regexp.MustCompile(`^(?:` + authScheme + `)?[^\s"'&;,<>(){}\[\]\\` + "`" + `]+`)
 	// reference matches a value that only stands for another, as $TOKEN, ${TOKEN:-}, $(cat token) and %s do.
 	reference = regexp.MustCompile(`^(?:` + authScheme + `)?(?:\$\w*$|\$[{(]|%[a-z]$|\{\w*\}$|[|>][-+]?$)`)
-	// userInfo matches the password in a URL, in a data source name of MySQL, and in the flag --user of curl and etcdctl.
-	userInfo = regexp.MustCompile(`://[^\s:/@]*:([^\s/]+)@|\w:([^\s/]+)@(?:tcp|unix)\(|(?:^|\s)(?:-u|--user)[ =]["']?[A-Za-z][\w.-]*:([^\s"']+)`)
+	// environmentReference matches the references that configuration files usually have. There, $ecret is a password.
+	environmentReference = regexp.MustCompile(`^(?:` + authScheme + `)?(?:\$[A-Z0-9_]*$|\$[{(]|[|>][-+]?$)`)
+	// valueOnNextLine matches the end of a JSON name whose string follows after a line break.
+	valueOnNextLine = regexp.MustCompile(`":\s*\[?\s*\n\s*"`)
 	// identifiedBy is how MySQL names a password.
 	identifiedBy = regexp.MustCompile(`(?i)\bidentified by\b`)
 )
+
+// unnamedPasswords match the passwords that are known by their place, and not by a name.
+var unnamedPasswords = []*regexp.Regexp{
+	regexp.MustCompile(`://[^\s:/@]*:([^\s/,]+|\d*[A-Za-z+][\w+/=]*)@`),            // in a URL; only base64 has slashes, which else follow a port
+	regexp.MustCompile(`\w:([^\s/]+)@(?:tcp|unix)\(`),                              // in a data source name of MySQL
+	regexp.MustCompile(`(?:^|\s)(?:-u|--user)[ =]["']?[A-Za-z][\w.-]*:([^\s"']+)`), // for curl and etcdctl
+	regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]* (?:.* )?-p["']?([^\s"']+)`),
+	regexp.MustCompile(`\bredis-cli (?:.* )?-a ["']?([^\s"']+)`),
+	regexp.MustCompile(`(?i)^(?:acl set)?user \S+ (?:.* )?>(\S+)`), // in Redis' access control lists
+}
 
 const authScheme = `(?i:basic|bearer|token|apikey) +`
 
@@ -99,16 +111,18 @@ func ScanArgs(args []string) (found []Setting) {
 			found = append(found, Setting{name, value})
 		case isName && !hasValue && i+1 < len(args) && !strings.HasPrefix(args[i+1], "--"):
 			found = append(found, Setting{name, args[i+1]})
-			found = append(found, scanUserInfo(name+" "+args[i+1])...)
 		default:
 			found = append(found, Scan(arg)...)
 		}
 	}
-	return slices.DeleteFunc(found, func(s Setting) bool { return reference.MatchString(s.Value) })
+	found = append(found, scanUnnamed(strings.Join(args, " "))...)
+	return slices.DeleteFunc(found, func(s Setting) bool { return commandSyntax.isReference(s.Value) })
 }
 
 func scan(text string, s syntax) (found []Setting) {
-	for line := range strings.Lines(identifiedBy.ReplaceAllString(text, "password")) {
+	text = identifiedBy.ReplaceAllString(text, "password")
+	text = valueOnNextLine.ReplaceAllString(text, `": "`)
+	for line := range strings.Lines(text) {
 		line = strings.TrimPrefix(strings.Trim(line, " \t\r\n\ufeff"), "export ")
 		for _, at := range settingName.FindAllStringIndex(line, -1) {
 			name := line[at[0]:at[1]]
@@ -116,22 +130,31 @@ func scan(text string, s syntax) (found []Setting) {
 				continue
 			}
 			beginsLine := strings.Trim(line[:at[0]], "-#; \t") == ""
-			found = append(found, Setting{name, valueAfter(name, line[at[1]:], beginsLine, s)})
+			for _, value := range valuesAfter(name, line[at[1]:], beginsLine, s) {
+				found = append(found, Setting{name, value})
+			}
 		}
-		found = append(found, scanUserInfo(line)...)
+		found = append(found, scanUnnamed(line)...)
 	}
-	return slices.DeleteFunc(found, func(s Setting) bool { return s.Value == "" || reference.MatchString(s.Value) })
+	return slices.DeleteFunc(found, func(setting Setting) bool { return setting.Value == "" || s.isReference(setting.Value) })
 }
 
-// valueAfter returns the value that rest, the remainder of a line, gives to name. It returns "" if there is none.
-func valueAfter(name, rest string, beginsLine bool, s syntax) string {
+func (s syntax) isReference(value string) bool {
+	if s == configSyntax {
+		return environmentReference.MatchString(value)
+	}
+	return reference.MatchString(value)
+}
+
+// valuesAfter returns the value, or the list of values, that rest gives to name. rest is the remainder of a line.
+func valuesAfter(name, rest string, beginsLine bool, s syntax) []string {
 	between := separator.FindStringSubmatch(rest)
 	if between == nil || between[1] == "==" {
-		return ""
+		return nil
 	}
 	rest = rest[len(between[0]):]
-	if quoted := quotedValue.FindStringSubmatch(rest); quoted != nil {
-		return unescapeQuotes.Replace(quoted[1]) + strings.ReplaceAll(quoted[2], "''", "'") + quoted[3]
+	if values := leadingStrings(rest); values != nil {
+		return values
 	}
 
 	// Prose also has words after "password". So a mere space separates only a flag, or a directive with one argument.
@@ -139,16 +162,29 @@ func valueAfter(name, rest string, beginsLine bool, s syntax) string {
 	isDirective := beginsLine && !strings.ContainsAny(rest, " \t")
 	switch {
 	case between[1] == "" && !isDirective && !strings.HasPrefix(name, "-"):
-		return ""
-	case reference.MatchString(rest):
-		return ""
-	case s == sourceSyntax && !isWithinString(rest, word):
-		return ""
+		return nil
+	case s.isReference(rest), s == sourceSyntax && !isWithinString(rest, word):
+		return nil
 	case s == configSyntax && beginsLine:
 		value, _, _ := strings.Cut(rest, " #")
-		return strings.TrimRight(value, " \t,;{[")
+		return []string{strings.TrimRight(value, " \t,;{[")}
 	}
-	return word
+	return []string{word}
+}
+
+// leadingStrings returns the content of the string literal, or of the list of such literals, with which text begins.
+func leadingStrings(text string) (values []string) {
+	text, isList := strings.CutPrefix(text, "[")
+	for isList || len(values) == 0 {
+		text = strings.TrimLeft(text, ", ")
+		quoted := quotedValue.FindStringSubmatch(text)
+		if quoted == nil {
+			break
+		}
+		values = append(values, unescapeQuotes.Replace(quoted[1])+strings.ReplaceAll(quoted[2], "''", "'")+quoted[3])
+		text = text[len(quoted[0]):]
+	}
+	return values
 }
 
 var unescapeQuotes = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
@@ -159,9 +195,11 @@ func isWithinString(rest, word string) bool {
 	return strings.Count(rest, `"`)%2+strings.Count(rest, "'")%2 > 0 && LooksGenerated(word)
 }
 
-func scanUserInfo(text string) (found []Setting) {
-	for _, m := range userInfo.FindAllStringSubmatch(text, -1) {
-		found = append(found, Setting{"password", m[1] + m[2] + m[3]})
+func scanUnnamed(text string) (found []Setting) {
+	for _, pattern := range unnamedPasswords {
+		for _, m := range pattern.FindAllStringSubmatch(text, -1) {
+			found = append(found, Setting{"password", m[1]})
+		}
 	}
 	return found
 }

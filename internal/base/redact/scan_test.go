@@ -3,6 +3,7 @@ package redact
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,12 +13,13 @@ func TestTheLastWordOfANameTellsACredential(t *testing.T) {
 	for _, name := range []string{
 		"password", "PGPASSWORD", "DB_PASSWORD_2", "DBPassword", "--root-pass", "MYSQL_PWD", "authToken", "X-Vault-Token",
 		"Authorization", "x-api-key", "apikey", "AWS_ACCESS_KEY_ID", "secret_key", "client.secret", "requirepass", "Cookie",
+		"dbpass", "rootpw", "APP_SECRETS", "APP_KEY", "X-Auth", "api_keys",
 	} {
 		require.True(t, IsCredential(name, "sesame"), name)
 	}
 	for _, name := range []string{
 		"mode", "user", "password_file", "token_ttl", "max_tokens", "key_prefix", "keyspace", "partition_key", "public_key",
-		"author", "auth_mode", "bypass", "passes", "PWD", "OLDPWD", "monkey", "id",
+		"author", "auth_mode", "bypass", "passes", "PWD", "OLDPWD", "monkey", "id", "fencing_token", "signature",
 	} {
 		require.False(t, IsCredential(name, "abc123def"), name)
 	}
@@ -26,6 +28,10 @@ func TestTheLastWordOfANameTellsACredential(t *testing.T) {
 func TestTheValueDecidesUnderAnAmbiguousName(t *testing.T) {
 	require.True(t, IsCredential("key", "AIza93kfw02"))
 	require.True(t, IsCredential("REDISCLI_AUTH", "hunter2"))
+	require.True(t, IsCredential("APP_TOKEN_RW", "hunter2"))
+	require.True(t, IsCredential("X-Session-Id", "hunter2"))
+	require.False(t, IsCredential("password_min_length", "12"))
+	require.False(t, IsCredential("auth", "scram-sha-256"))
 	require.False(t, IsCredential("key", "health"))
 	require.False(t, IsCredential("auth", "basic"))
 	require.False(t, IsCredential("use_token", "false"))
@@ -53,6 +59,9 @@ func TestCredentialsAreFoundInRequestsAndCommands(t *testing.T) {
 		"host=db password=sesame user=me":                  {"sesame"},
 		"CREATE USER me PASSWORD 'it''s'":                  {"it's"},
 		"CREATE USER me IDENTIFIED BY 'sesame'":            {"sesame"},
+		"redis://:ses/ame@db":                              {"ses/ame"},
+		"redis-cli -p 1 -a sesame ping":                    {"sesame"},
+		"mysql -u root -psesame":                           {"sesame"},
 		"<password>sesame</password>":                      {"sesame"},
 
 		"GET /get?key=health&max_tokens=3":          nil,
@@ -79,6 +88,9 @@ func TestCredentialsAreFoundInFilesButExpressionsAreNot(t *testing.T) {
 		{"redis.conf", "port 6379\nrequirepass sesame\n# a password is needed\n", []string{"sesame"}},
 		{"app.toml", "[auth]\ntoken = 'abc' # rotated\nttl = 3\n", []string{"abc"}},
 		{"app.yaml", "secret:\n  backend: file\nauth:\n  password: a;b\n", []string{"a;b"}},
+		{"app.conf", "password=$ecret\ntoken=${TOKEN}\nsecret=$SECRET\n", []string{"$ecret"}},
+		{"users.acl", "user default on >sesame ~* +@all\n", []string{"sesame"}},
+		{"app.json", "{\"password\":\n \"abc\", \"api_keys\": [\"def\", \"ghi\"]}", []string{"abc", "def", "ghi"}},
 		{"token.txt", "sesame\n", []string{"sesame"}},
 		{"start.sh", "TOKEN=abc exec store --password \"$1\"\n", []string{"abc"}},
 		{"store.py", "PASSWORD = 'sesame'\nget('/kv?token=abc123')\n", []string{"abc123", "sesame"}},
@@ -94,6 +106,6 @@ func FuzzScannedCredentialsCanBeMasked(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		set := Set{}
 		set.Add(slices.Concat(Scan(text), ScanFile("a.conf", text), ScanArgs([]string{text, text}))...)
-		require.Len(t, maskLog(t, New(set), text, 7), len(text))
+		require.Equal(t, strings.Count(text, "\n"), strings.Count(maskLog(t, New(set), text, 7), "\n"))
 	})
 }

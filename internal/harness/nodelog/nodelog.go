@@ -14,6 +14,7 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/logline"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/rundir"
 )
@@ -34,7 +35,7 @@ func quote(dir rundir.Dir, line string) string {
 // clean masks and shortens a line, and removes its colours. No line may leave this package in another way, because it
 // may hold a secret.
 func clean(mask func(string) string, line string, maxRunes int) string {
-	return strings.Clone(textfmt.Truncate(mask(logline.Plain(line)), maxRunes))
+	return strings.Clone(textfmt.Truncate(mask(logline.Plain(redact.TrimNote(line))), maxRunes))
 }
 
 // eachLine calls do for each line of a node's log, until do returns false. It stops at logBytesMax.

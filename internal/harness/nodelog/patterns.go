@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"senkei/history"
-	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/rundir"
@@ -30,14 +28,8 @@ func Compile(expressions []string) (Patterns, error) {
 	return all, nil
 }
 
-// Match reports whether a pattern matches the line, either as it is, or without its colour codes and with letters in place
-// of its masked secrets.
-func (p Patterns) Match(line string) bool {
-	plain := redact.MasksAsLetters(logline.Plain(line))
-	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool {
-		return r.MatchString(line) || plain != line && r.MatchString(plain)
-	})
-}
+// Match reports whether a pattern matches the line as its node wrote it, with or without its colour codes.
+func (p Patterns) Match(line string) bool { return redact.MatchesLine(p, line) }
 
 // plainWords matches the words that follow a match, up to the first number or other variable data.
 var plainWords = regexp.MustCompile(`^[A-Za-z :]{0,60}`)

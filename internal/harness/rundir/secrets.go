@@ -51,12 +51,12 @@ func (d Dir) readSecrets() secretsOfTest {
 	return test
 }
 
-// Masker returns a function that prepares a line of a node's log for quotation, whatever the secrets' variables hold now.
+// Masker returns a function that masks the run's secrets in a line of a node's log, whatever their variables hold now.
 // If it cannot tell that the result is free of secrets, it withholds the whole line.
 func (d Dir) Masker() func(line string) string {
 	test := d.readSecrets()
 	if len(test.Secrets) == 0 {
-		return redact.TrimPadding
+		return func(line string) string { return line }
 	}
 	if spellings, err := d.readSpellings(); err == nil {
 		return replaceLongestFirst(spellings)

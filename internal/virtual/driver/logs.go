@@ -53,7 +53,7 @@ func (c *simulatedCluster) writeMergedLog(w io.Writer) error {
 	slices.SortStableFunc(all, func(a, b nodeLine) int { return cmp.Compare(a.At, b.At) })
 	out := bufio.NewWriter(w)
 	for _, line := range all {
-		fmt.Fprintf(out, "%11.6fs %s  %s\n", (line.At - c.began).Seconds(), line.node, c.secrets.Text(line.Text))
+		fmt.Fprintf(out, "%11.6fs %s  %s\n", (line.At - c.began).Seconds(), line.node, c.secrets.LogLine(line.Text))
 	}
 	return out.Flush()
 }

@@ -2,14 +2,16 @@ package services
 
 import (
 	"maps"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 
 	"senkei/internal/base/redact"
 )
 
 // Settings returns the settings of all services that may be credentials: those in their environments, their commands and
-// the single files that they are given.
+// the files that they are given.
 func (p *Project) Settings() (found []redact.Setting) {
 	for _, s := range p.Services {
 		for _, variable := range s.Env {
@@ -32,9 +34,22 @@ func (p *Project) Settings() (found []redact.Setting) {
 		}
 		for _, m := range s.Mounts {
 			if m.Kind == Bind || m.Kind == Copy {
-				found = append(found, redact.ScanPath(roleOf(m.Target), m.Source)...)
+				found = append(found, m.settings()...)
 			}
 		}
+	}
+	return found
+}
+
+// settings returns the settings in the mounted file, or in the files at the top of the mounted folder.
+func (m Mount) settings() []redact.Setting {
+	const filesMax = 100 // a larger folder holds data, and no configuration
+
+	source := filepath.Join(m.Source, m.Subpath)
+	found := redact.ScanPath(roleOf(m.Target), source)
+	files, _ := os.ReadDir(source) // it may be a file
+	for _, file := range files[:min(len(files), filesMax)] {
+		found = append(found, redact.ScanPath(roleOf(path.Join(m.Target, file.Name())), filepath.Join(source, file.Name()))...)
 	}
 	return found
 }

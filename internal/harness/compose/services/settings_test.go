@@ -19,7 +19,7 @@ func TestTheCredentialsOfServicesAreFound(t *testing.T) {
 		Env:     []string{"POSTGRES_PASSWORD=environment", "MODE=fast", "PEER=redis://me:address@db", "UNSET"},
 		Command: []string{"redis-server", "--requirepass", "argument", "--port", "6379"},
 		Files:   []File{{Target: "/run/secrets/db", Content: []byte("content\n")}, {Target: "/name", Content: []byte("n1")}},
-		Mounts:  []Mount{{Kind: Bind, Source: config, Target: "/etc/redis.conf"}},
+		Mounts:  []Mount{{Kind: Bind, Source: filepath.Dir(config), Target: "/etc/redis"}},
 	}}}
 
 	found := redact.Set{}
