@@ -96,3 +96,61 @@ func TestNoObjectIsProposedAsTheNameOfAFunction(t *testing.T) {
 		require.NotContains(t, err.Error(), "--map", rows)
 	}
 }
+
+func TestAMissDoesNotOpenTheValuesOfOtherRows(t *testing.T) {
+	for _, columns := range []string{"", "result=result", "result=result found=result.found"} {
+		f, err := loadRows(t, columns,
+			`"op":"put","value":{"size":3}`, `"op":"get","result":{"size":3}`, `"op":"get","result":{"size":9}`,
+			`"op":"get","result":{"found":false,"value":null}`)
+		require.NoError(t, err, columns)
+		require.Equal(t, history.Value(`{"size":3}`), f.History.Ops[1].Out.Value, columns)
+		require.Equal(t, history.Value(`{"size":9}`), f.History.Ops[2].Out.Value, columns)
+		require.Equal(t, history.Absent, f.History.Ops[3].Out.Value, columns)
+	}
+}
+
+func TestAResultThatMayBeAValueIsRefusedUntilItIsNamed(t *testing.T) {
+	for _, c := range []struct{ written, read string }{
+		{`{"name":"a"}`, `{"name":"a"}`},
+		{`{"id":1,"value":5}`, `{"id":1,"value":5}`},
+		{`{"size":3,"status":"open"}`, `{"size":3,"status":"open"}`},
+		{`{"isNew":true}`, `{"isNew":true}`},
+		{`{"size":3}`, `{"name":"a"}`},
+		{`{"size":3}`, `{"n":true}`},
+		{`{"size":3}`, `{"isNew":true,"size":3}`},
+	} {
+		rows := []string{`"op":"put","value":` + c.written + `,"reply":{"ok":true}`, `"op":"get","reply":` + c.read}
+		_, err := loadRows(t, "", rows...)
+		require.ErrorContains(t, err, "--columns result=reply if", c)
+
+		f, err := loadRows(t, "result=reply", rows...)
+		require.NoError(t, err, c)
+		require.Empty(t, f.Account.Decisive(), c)
+		require.Equal(t, history.OK, f.History.Ops[0].Outcome, c)
+		require.Equal(t, history.Value(c.read), f.History.Ops[1].Out.Value, c)
+	}
+}
+
+func TestAResultMayBeAPartOfAnObjectThatWasWritten(t *testing.T) {
+	f, err := loadRows(t, "result=reply.value",
+		`"op":"put","value":{"value":1}`, `"op":"get","reply":{"value":{"value":1}}`)
+	require.NoError(t, err)
+	require.Equal(t, history.Value(`{"value":1}`), f.History.Ops[1].Out.Value)
+}
+
+func TestAReadIsNotEmptiedByTheFieldThatWasNamed(t *testing.T) {
+	for columns, hit := range map[string]string{"result=reply.value": `{"n":1}`, "": `{"found":true,"doc":"a"}`} {
+		_, err := loadRows(t, columns, `"op":"get","reply":{"found":false,"value":null}`, `"op":"get","reply":`+hit)
+		require.ErrorContains(t, err, "has data only in reads without a result", hit)
+	}
+}
+
+func TestTheDetailsOfAMissAreNoResult(t *testing.T) {
+	for _, miss := range []string{`"found":false`, `"value":null`} {
+		f, err := loadRows(t, "key=",
+			`"op":"get","reply":{"shard":7,`+miss+`}`, `"op":"put","value":1,"reply":{"shard":7}`,
+			`"op":"get","reply":{"shard":7,"value":1}`)
+		require.NoError(t, err, miss)
+		require.Equal(t, history.Absent, f.History.Ops[0].Out.Value, miss)
+	}
+}

@@ -5,13 +5,16 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file decides which nested objects of JSON rows are envelopes. An envelope is opened: each of its fields becomes a
 // column, so that {"Input":{"Key":1}} fills the column Input.Key. Any other object is a value, and fills one cell.
 //
 // A field holds envelopes if --columns reaches into it, if it stands in the place of the function, or if it holds a
-// request or a response in some row. It is then opened in all rows; [envelope.isValue] has the one exception.
+// request or a response in some row. Its other rows may still hold values: a store of documents answers a miss with
+// {"found":false}, and a hit with the document. So [envelopes.opens] decides for each object, and a file that has two
+// readings is refused; see [envelopes.checkResponses] and [sample.checkEmptiedReads].
 
 // Common names of nested request and response objects.
 var (
@@ -25,30 +28,31 @@ type envelopes struct {
 	byPath map[string]*envelope
 	named  map[string]role   // the paths in --columns, and with roleNone those that lead to them
 	folded map[string]string // caches foldPath
+
+	valueShapes   map[string]bool // the [shapeOf] each object that is the value of some row
+	isResultNamed bool            // --columns names the result
 }
 
 // envelope describes the objects in one field that is opened.
 type envelope struct {
-	fields   map[string]bool // their known fields, folded
-	hasValue bool            // one of those fields holds the value or the result
-	// isAlsoColumn is set if --columns names the field as well as a part of it, as in value=value,key=value.id. Only
-	// the named parts are then columns too.
-	isAlsoColumn bool
+	fields     map[string]bool // their known fields, folded
+	hasValue   bool            // --columns names one of those fields as the value or the result
+	isObserved bool            // some row holds an envelope here, whatever --columns says
 }
 
 // findEnvelopes returns the envelopes of a table.
 func findEnvelopes(rows []jsonObject, o Options) *envelopes {
-	e := &envelopes{byPath: map[string]*envelope{}, named: map[string]role{}, folded: map[string]string{}}
+	e := &envelopes{
+		byPath: map[string]*envelope{}, named: map[string]role{}, folded: map[string]string{}, valueShapes: map[string]bool{},
+	}
 	isFunctionNamed := false
 	for name, columns := range o.Columns {
 		r, _ := parseRole(name) // the layout refuses an unknown one
 		isFunctionNamed = isFunctionNamed || r == roleFunction
+		e.isResultNamed = e.isResultNamed || r == roleResult
 		for column := range strings.SplitSeq(columns, "+") {
 			e.addNamed(foldPath(column), r)
 		}
-	}
-	for path, opened := range e.byPath {
-		opened.isAlsoColumn = e.named[path] != roleNone && e.named[path] != roleFunction
 	}
 
 	hasFunction := func(row jsonObject) bool { return namesFunction(row.value, o) }
@@ -96,34 +100,86 @@ func (e *envelopes) observe(prefix string, object history.Value, lacksFunction b
 		if isEnvelope {
 			e.open(path).add(value)
 		}
+
+		holdsValues := isNamed && r == roleValue || slices.Contains(commonNames[roleValue], foldName(text))
+		if holdsValues && !(isEnvelope && e.hasCells(path, value)) {
+			e.addValue(value)
+		}
+
 		if isEnvelope || e.byPath[path] != nil {
 			e.observe(prefix+text+".", value, false)
 		}
 	}
 }
 
+// addValue records the shape of an object that is a value. An object such as {"key":"a","value":1} is left out, because
+// it is taken apart like an envelope; see [history.Value.Named].
+func (e *envelopes) addValue(object history.Value) {
+	if _, _, hasKey := object.Named(); !hasKey && object != "{}" {
+		e.valueShapes[shapeOf(object)] = true
+	}
+}
+
+// shapeOf returns a text that is the same for all objects with the same field names.
+func shapeOf(object history.Value) string {
+	var shape strings.Builder
+	for name := range object.Entries() {
+		shape.WriteString(string(name))
+	}
+	return shape.String()
+}
+
 // add records the fields of an object that is known to be an envelope.
 func (e *envelope) add(object history.Value) {
-	e.isAlsoColumn = false
+	e.isObserved = true
 	for name := range object.Entries() {
 		text, _ := name.Text()
-		text = foldName(text)
-		if !e.fields[text] {
-			e.fields[text] = true
-			e.hasValue = e.hasValue || slices.Contains(commonNames[roleValue], text)
-		}
+		e.fields[foldName(text)] = true
 	}
 }
 
 // opens reports whether object, which is the field at path of some row, is opened.
 func (e *envelopes) opens(path string, object history.Value) bool {
-	opened := e.byPath[e.fold(path)]
-	return opened != nil && !opened.isValue(object)
+	path = e.fold(path)
+	opened := e.byPath[path]
+	if opened == nil {
+		return false
+	}
+
+	// The user has said that the field fills one cell. Other rows may still hold an acknowledgement or a miss there.
+	if r, isNamed := e.named[path]; isNamed && r != roleNone && r != roleFunction {
+		isEnvelope := object == "{}" || e.hasCells(path, object)
+		return opened.isObserved && isEnvelope && !e.valueShapes[shapeOf(object)]
+	}
+	return !opened.isValue(object)
+}
+
+// Roles that a field of an envelope may have. A field such as "name" or "date" is as likely to be part of a value.
+var (
+	outcomeRoles  = []role{roleStatus, roleError, roleFound, roleSwapped}
+	envelopeRoles = append([]role{roleKey, roleValue, roleExpected, roleResult, roleNode, roleRevision}, outcomeRoles...)
+)
+
+// hasCells reports whether the object at the folded path has a field for one of the envelopeRoles.
+func (e *envelopes) hasCells(path string, object history.Value) bool {
+	for name := range object.Entries() {
+		text, _ := name.Text()
+		text = foldName(text)
+		if r, isNamed := e.named[path+"."+text]; isNamed && slices.Contains(outcomeRoles, r) {
+			return true
+		}
+
+		isNameOf := func(r role) bool { return slices.Contains(commonNames[r], text) }
+		if slices.ContainsFunc(envelopeRoles, isNameOf) || isSuccessFlagName(text) || isSwapFlagName(text) {
+			return true
+		}
+	}
+	return false
 }
 
 // isValue reports whether an object is a value, although the same field of other rows holds envelopes. A bank may answer
-// a transfer with {"ok":true}, and a read with its balances. That is possible only if the envelopes have no place for a
-// value, and the object has nothing in common with them.
+// a transfer with {"ok":true}, and a read with its balances. That is so if the object has nothing in common with the
+// envelopes, unless --columns says which of their fields holds the value.
 func (e *envelope) isValue(object history.Value) bool {
 	if e.hasValue || object == "{}" {
 		return false
@@ -137,16 +193,35 @@ func (e *envelope) isValue(object history.Value) bool {
 	return true
 }
 
-// isColumn reports whether the field at path fills a cell. prefix is the part of path before the field's own name.
-func (e *envelopes) isColumn(prefix, path string, isOpened bool) bool {
-	if isOpened {
-		return e.byPath[e.fold(path)].isAlsoColumn
-	}
-	if prefix == "" || !e.byPath[e.fold(strings.TrimSuffix(prefix, "."))].isAlsoColumn {
-		return true
-	}
+// isNamed reports whether --columns names the field at path, or a part of it.
+func (e *envelopes) isNamed(path string) bool {
 	_, isNamed := e.named[e.fold(path)]
 	return isNamed
+}
+
+// checkResponses returns an error if a response in object, which is a row or an envelope, would be opened although it
+// has the same fields as a value. It may then be that value, as {"id":1,"value":5} may be a document.
+func (e *envelopes) checkResponses(prefix string, object history.Value, line int) error {
+	if e.isResultNamed || len(e.valueShapes) == 0 {
+		return nil
+	}
+	for name, value := range object.Entries() {
+		text, _ := name.Text()
+		path := prefix + text
+		if !value.IsMap() || !e.opens(path, value) {
+			continue
+		}
+
+		if slices.Contains(responseNames, foldName(text)) && e.valueShapes[shapeOf(value)] {
+			return history.NewLineError(line, "the object in %s has the same fields as a value; pass\n  %s if the whole "+
+				"object is the result, or\n  %s if one of its fields is", textfmt.Escape(path),
+				columnsFlag([]string{path}, roleResult, 0), columnsFlag([]string{path + ".FIELD"}, roleResult, 0))
+		}
+		if err := e.checkResponses(path+".", value, line); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fold is [foldPath] for the paths of the rows, which repeat.

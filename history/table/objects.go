@@ -33,6 +33,9 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 	c := columnsOf(list[0], envelopes)
 	fields := make([][]field, len(list))
 	for i, object := range list {
+		if err := envelopes.checkResponses("", object.value, object.line); err != nil {
+			return history.History{}, err
+		}
 		fields[i] = c.flatten(make([]field, 0, len(c.list)), "", object.value, envelopes)
 	}
 	h := sample{names: c.list, columns: o.Columns, functions: o.Functions, ignore: o.Ignore}
@@ -139,21 +142,34 @@ func (s *stringIndex) flatten(row []field, prefix string, object history.Value, 
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
 		path := prefix + text
-		isOpened := value.IsMap() && envelopes.opens(path, value)
-		if isOpened {
+		if value.IsMap() && envelopes.opens(path, value) {
 			row = s.flatten(row, path+".", value, envelopes)
+		} else {
+			row = s.fill(row, path, value, envelopes)
 		}
-		if !envelopes.isColumn(prefix, path, isOpened) {
-			continue
-		}
+	}
+	return row
+}
 
-		i := s.number(path)
-		for len(row) <= i {
-			row = append(row, field{})
-		}
-		row[i] = field{text: []byte(value), kind: fieldJSON}
-		if value == history.Absent {
-			row[i].text = []byte("null")
+// fill stores value in the column path of row, like flatten. If --columns names parts of the value too, as in
+// value=doc,key=doc.id, it also fills their columns.
+func (s *stringIndex) fill(row []field, path string, value history.Value, envelopes *envelopes) []field {
+	i := s.number(path)
+	for len(row) <= i {
+		row = append(row, field{})
+	}
+	row[i] = field{text: []byte(value), kind: fieldJSON}
+	if value == history.Absent {
+		row[i].text = []byte("null")
+	}
+
+	if !value.IsMap() || !envelopes.isNamed(path) {
+		return row
+	}
+	for name, part := range value.Entries() {
+		text, _ := name.Text()
+		if envelopes.isNamed(path + "." + text) {
+			row = s.fill(row, path+"."+text, part, envelopes)
 		}
 	}
 	return row

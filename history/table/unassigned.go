@@ -15,10 +15,53 @@ import (
 
 // checkUnassigned returns an error if an unassigned column may affect the verdict.
 func (s *sample) checkUnassigned(l *layout) error {
-	return cmp.Or(s.checkStatusOfSwaps(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes),
+	return cmp.Or(s.checkStatusOfSwaps(l), s.checkEmptiedReads(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes),
 		s.checkHiddenOutcomes(l, func(column int, _ []string) bool { return s.mayTagResponses(l, column) }),
 		s.checkMissingKey(l), s.checkDuplicateRoles(l), s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l),
 		s.checkHiddenOutcomes(l, func(column int, cells []string) bool { return s.isNumericFlag(l, column, cells) }))
+}
+
+// checkEmptiedReads returns an error if a read would count as having found nothing, although its nested response has
+// data that no role uses. A field that other responses have too, such as a tag or a shard, is no such data.
+func (s *sample) checkEmptiedReads(l *layout) error {
+	trueIsMiss := l.has(roleFound) && slices.Contains(notFoundNames, s.canonicalName(l.column[roleFound]))
+	isEmptyRead := func(row []string) bool {
+		isRead := slices.Contains(lookups, s.function(l.cell(row, roleFunction)))
+		found := l.cell(row, roleFound)
+		isMiss := found != "" && isTrue(found) == trueIsMiss
+		hasAnswer := isMiss || l.cell(row, roleResult) != "" || l.cell(row, roleValue) != ""
+		return isRead && !hasAnswer && l.isSuccessfulRow(row)
+	}
+
+	for i, name := range s.names {
+		dot := strings.LastIndexByte(name, '.')
+		if dot < 0 || l.taken[i] || s.isExcluded(l, i) || fields.KindOf(s.canonicalName(i)) != fields.Unknown {
+			continue
+		}
+		response := name[:dot]
+		isResponse := slices.Contains(responseNames, foldName(response[strings.LastIndexByte(response, '.')+1:]))
+		if !isResponse || s.all(i, isNullOrStatus) && !s.all(i, isFlag) { // see checkHiddenOutcomes for the latter
+			continue
+		}
+
+		filled := slices.DeleteFunc(slices.Clone(s.rows), func(row []string) bool { return isNullText(cellAt(row, i)) })
+		if len(filled) == 0 || slices.ContainsFunc(filled, func(row []string) bool { return !isEmptyRead(row) }) {
+			continue
+		}
+
+		choices := []string{
+			columnsFlag(s.names, roleResult, i) + " if it is the result",
+			s.addErrorColumnFlag(l, i) + " if it tells of an error, which makes the outcome unknown",
+			ignoreFlag(s.names, i) + " if those reads found nothing",
+		}
+		if foldPath(s.columns[roleResult.String()]) != foldPath(response) {
+			whole := columnsFlag([]string{response}, roleResult, 0) + " if the whole object is the result"
+			choices = slices.Insert(choices, 0, whole)
+		}
+		return history.NewLineError(0, "the column %s has data only in reads without a result; pass\n  %s",
+			columnName(s.names, i), strings.Join(choices, ", or\n  "))
+	}
+	return nil
 }
 
 // mayTagResponses reports whether a field beside a nested result may be all that tells a failure from a success, as in
