@@ -64,6 +64,7 @@ type Assembler struct {
 	ignored          ignoredLog
 	keys             keySet
 	unknownFuncs     unknownFuncs
+	foreignEvents    []foreignEvent
 	unterminatedLine int // last line, if it may be truncated (see MayBeCut); otherwise 0
 
 	// These fields are used only when operations go to the callback Options.Each instead of piling up in
@@ -168,7 +169,7 @@ func (a *Assembler) apply(line int, e *Event) error {
 		return err
 	}
 	if a.isHousekeeping(e) {
-		a.notes.housekeeping.add(e.F)
+		a.skipHousekeeping(e)
 		_, err := a.advance(e)
 		return err
 	}
@@ -438,7 +439,7 @@ func (a *Assembler) History() (History, error) {
 func (a *Assembler) postprocess() error {
 	if a.options.Each != nil {
 		needsRenumbering := a.mayRenumber() && a.logs.haveGaps()
-		if a.unterminatedLine > 0 || needsRenumbering || a.balanceLists.found() {
+		if a.unterminatedLine > 0 || needsRenumbering || a.balanceLists.found() || len(a.foreignEvents) > 0 {
 			return ErrNotStreamed
 		}
 		return nil
@@ -454,6 +455,7 @@ func (a *Assembler) postprocess() error {
 	if a.balanceLists.found() {
 		numberBalances(a.h.Ops)
 	}
+	a.reportSeenEvents()
 	a.renumberLogs()
 	return nil
 }

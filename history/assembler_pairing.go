@@ -1,10 +1,6 @@
 package history
 
-import (
-	"time"
-
-	"senkei/history/internal/fields"
-)
+import "time"
 
 // This file pairs each client's invocations with its completions. A process has at most one open
 // operation, and a completion must agree with its invocation.
@@ -69,29 +65,6 @@ func (a *Assembler) Open(e *Event) (key string, open bool) {
 		return a.h.Ops[c.opIndex].In.Key, true
 	}
 	return "", false
-}
-
-// isHousekeeping reports whether e is an "info" event of a client that has no open operation. Jepsen's tests write such
-// events for work that does not concern the object, such as starting a packet capture.
-//
-// An update is never housekeeping. Its invocation is missing from the file, and without the update, a read of its value
-// would look like a violation.
-func (a *Assembler) isHousekeeping(e *Event) bool {
-	if e.Type != typeInfo || e.Process == nil || e.isFromHarness() {
-		return false
-	}
-	if a.clients.get(*e.Process).stage == clientBusy {
-		return false
-	}
-	return a.isForeign(e) || resolveFunc(e.F, a.options.Functions).Looks() && !e.isTransaction()
-}
-
-// isForeign reports whether the function of e is none that a history knows, under any name.
-func (a *Assembler) isForeign(e *Event) bool {
-	f := resolveFunc(e.F, a.options.Functions)
-	_, isKnown := signatures[f]
-	isAlias := f == "lock" || f == "unlock"
-	return f != "" && !isKnown && !isAlias && fields.ControlOf(e.F) == 0 && !e.isTransaction()
 }
 
 // complete ends the open operation of e's process.

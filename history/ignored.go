@@ -29,6 +29,9 @@ type Ignored struct {
 	Decisive bool `json:"decisive"`
 	// MayBeKey is set for a field that may name the objects, so that even a violation is in doubt.
 	MayBeKey bool `json:"-"`
+	// MayBeUpdate is set for a skipped event that may be an update which other operations saw. A violation is then in
+	// doubt, but a valid verdict is not.
+	MayBeUpdate bool `json:"-"`
 	// IsEmptyPoll is set for polls that were left out because they returned nothing.
 	IsEmptyPoll bool `json:"-"`
 	// IsMissingEnd is set for the lost end of compressed data. It may have held any number of operations, so the rest

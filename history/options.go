@@ -54,7 +54,7 @@ type Options struct {
 	// Untimed, if set, makes the reader accept a file that records only the completions of transactions.
 	// Without the invocations, such a file has no real-time order. See History.Untimed.
 	Untimed bool
-	// Ignore names fields and columns that the user declares irrelevant.
+	// Ignore names fields, columns and functions of skipped events that the user declares irrelevant.
 	Ignore []string
 }
 

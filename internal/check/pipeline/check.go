@@ -273,8 +273,12 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 	}
 	v = r.doubtIfKeyIgnored(v)
 	r.Verdict = h.Evidence.DowngradeIfVacuous(property, v)
+	doubt := r.DoubtAboutViolations()
 	if p.mayBeExplainedByLostEnd(r.Input, property, v) {
-		v = checker.Verdict{Property: v.Property, Summary: checker.NothingProved, Reason: UnprovedViolation}
+		doubt = unprovedViolation
+	}
+	if v.Status == checker.Invalid && doubt != "" {
+		v = checker.Verdict{Property: v.Property, Summary: checker.NothingProved, Reason: doubt}
 		r.Verdict = v
 	}
 	p.reportRevisions(search, r)

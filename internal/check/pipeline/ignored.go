@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"senkei/checker"
 	"senkei/checker/specs"
@@ -25,6 +26,19 @@ func (in *Input) doubtIfKeyIgnored(v checker.Verdict) checker.Verdict {
 		Reason: "there is a violation if all operations are on one object, but " + in.Account.Ignored[i].What +
 			" may name several",
 	}
+}
+
+// DoubtAboutViolations returns the reason why no violation in the input stands, or "" if there is none.
+func (in *Input) DoubtAboutViolations() string {
+	if in.Account.MayLackEarlierEvents() {
+		return unprovedViolation
+	}
+	for _, part := range in.Account.Ignored {
+		if part.MayBeUpdate {
+			return "there is a violation, but " + part.Brief() + " may explain it. " + strings.TrimSuffix(part.Remedy, ".")
+		}
+	}
+	return ""
 }
 
 // reportRevisions lists the history's revisions as ignored if the model does not judge them.

@@ -46,10 +46,11 @@ func (p plan) judgeLevels(ctx context.Context, r *Result) error {
 		r.Model = "list-append"
 	}
 	isViolated := r.Levels.Verdict == checker.Invalid
+	doubt := r.DoubtAboutViolations()
 	switch {
-	case isViolated && r.Account.MayLackEarlierEvents():
+	case isViolated && doubt != "":
 		r.Levels.Weakest, r.Levels.Why, r.Levels.Anomalies = nil, nil, nil
-		leaveUndecided(&r.Levels.Report, UnprovedViolation)
+		leaveUndecided(&r.Levels.Report, doubt)
 	case isViolated && r.Account.IsTruncated():
 		doubtSatisfiedLevels(&r.Levels.Report, missing)
 	case !isViolated && missing != "":

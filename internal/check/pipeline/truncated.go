@@ -13,12 +13,12 @@ import (
 // events, such as the write that a read saw. Nor does it for a property that depends on how the history ends, as
 // convergence does.
 
-// UnprovedViolation is the reason why a violation in a truncated history does not stand.
-const UnprovedViolation = "the part that was read has a violation, but the missing end of the compressed history " +
+// unprovedViolation is the reason why a violation in a truncated history does not stand.
+const unprovedViolation = "the part that was read has a violation, but the missing end of the compressed history " +
 	"may explain it; check a whole copy"
 
 // mayBeExplainedByLostEnd reports whether v, the verdict on property, is a violation that the lost end of a truncated
-// file may explain.
+// file may explain even if it holds only later events. For earlier events, see [Input.DoubtAboutViolations].
 func (p plan) mayBeExplainedByLostEnd(in *Input, property checker.Property, v checker.Verdict) bool {
 	if v.Status != checker.Invalid || !in.Account.IsTruncated() {
 		return false
@@ -28,7 +28,7 @@ func (p plan) mayBeExplainedByLostEnd(in *Input, property checker.Property, v ch
 	isLinearizability := isKeyed && keyed.Model() != "" && !IsEventual(p.Model)
 	_, isLevel := isolation.LevelOf(property)
 	isSafety := isLinearizability || isLevel
-	return !isSafety || in.Account.MayLackEarlierEvents()
+	return !isSafety
 }
 
 // doubtSatisfiedLevels turns the levels that a truncated history satisfies into Unknown. The violated ones stay.

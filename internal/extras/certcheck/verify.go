@@ -84,11 +84,16 @@ func Verify(ctx context.Context, req Request) (Result, error) {
 		err = r.verifyKeys(in, input.Ops, req.Initial)
 	}
 
-	// Only a violation is verified in a truncated history.
-	if r.Status == Verified && input.Account.MayLackEarlierEvents() {
-		r.Status, r.MissingEvidence = Inconclusive, pipeline.UnprovedViolation
+	if doubt := input.DoubtAboutViolations(); doubt != "" && r.Status == Verified && r.claimsViolation() {
+		r.Status, r.MissingEvidence = Inconclusive, doubt
 	}
 	return r, err
+}
+
+// claimsViolation reports whether the certificate calls some key or level invalid.
+func (r *Result) claimsViolation() bool {
+	return slices.ContainsFunc(r.Keys.Keys, func(k certificate.Key) bool { return k.Status == certificate.Invalid }) ||
+		slices.ContainsFunc(r.Levels.Levels, func(l certificate.Level) bool { return l.Status == certificate.Invalid })
 }
 
 // verifyKeys completes r for a certificate of linearizability.
