@@ -16,8 +16,7 @@ import (
 //
 // Dialect 1 lacks the corrections of other tools' words, lets a packet fault wait for the one that holds its links,
 // lets no turn of a rolling step wait for the previous one, and lets late repetitions begin after "until".
-// Dialects 1 and 2 let a kill or a power cut wait for a stalled disk.
-const LatestDialect = 3
+const LatestDialect = 2
 
 // ReadSchedule reads a handwritten schedule for a run with p's Kinds, Nodes, Roles, Offers and Duration. It accepts
 // everything that the function [ReadSchedule] does, with the same meaning, except that it never truncates a fraction.

@@ -23,8 +23,7 @@ func (f *scheduleFile) markCrashable() {
 		}
 		return false
 	}
-	isEarlyDialect := f.Dialect == 1 || f.Dialect == 2
-	if isEarlyDialect || !slices.ContainsFunc(f.drafts, endsProcesses) {
+	if !slices.ContainsFunc(f.drafts, endsProcesses) {
 		return
 	}
 

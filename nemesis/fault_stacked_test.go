@@ -164,13 +164,6 @@ func TestACrashOfAWrittenScheduleDoesNotWaitForAStalledDisk(t *testing.T) {
 		require.Equal(t, []history.NodeID{"n1"}, HitBy(bindOverlapping(t, stall+kind+", targets: n1")[1]))
 		require.Len(t, HitBy(bindOverlapping(t, stall+kind+", targets: all")[1]), 5)
 	}
-
-	// A stored run repeats its faults.
-	former := minuteOnFiveNodes()
-	former.Dialect = 2
-	s, err := readSteps(former, stall+"power, targets: all")
-	require.NoError(t, err)
-	require.False(t, s[0].Fault.(Disk).Crashable)
 }
 
 func TestOnlyFaultsThatCanMeetAreStacked(t *testing.T) {

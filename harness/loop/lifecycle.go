@@ -195,7 +195,7 @@ func (lc *lifecycle) inject(s *step, bound nemesis.Fault, now time.Duration) err
 
 	stacked := lc.stacked(s)
 	lc.act("inject", s, injectAndConfirm(stacked), func(saw string, failure error) error {
-		a.isUnseen = failure == nil && lc.tracksUnseenFaults() && nemesis.IsHidden(stacked)
+		a.isUnseen = failure == nil && nemesis.IsHidden(stacked)
 		return lc.finishInjection(s, saw, failure)
 	})
 	lc.notify(nemesis.OfStep(s.id, nemesis.Begins), now)

@@ -203,10 +203,6 @@ func (lc *lifecycle) nextProbe(s *step) time.Duration {
 	return a.probes.began + lc.probeInterval
 }
 
-// tracksUnseenFaults reports whether a hidden fault must be seen before it counts. That takes an extra probe, which would
-// change the course of a simulation of programs from before version 3.
-func (lc *lifecycle) tracksUnseenFaults() bool { return lc.service.version >= 3 || lc.isSimulator() }
-
 // hasComeIntoView reports whether the fault of s can be seen for the first time. It may end before the next periodic probe.
 func (lc *lifecycle) hasComeIntoView(s *step) bool {
 	return s.attempt.isUnseen && !s.attempt.probes.hasLookedClearly && !nemesis.IsHidden(lc.stacked(s))

@@ -189,22 +189,14 @@ func (d *Disk) SyncAll() {
 
 // awaitCall admits and records one of the disk's own calls.
 func (d *Disk) awaitCall(c *Call) error {
-	if err := d.awaitAdmission(c); err != nil {
-		return err
-	}
-	_, err := d.Record(c)
-	return err
-}
-
-// awaitAdmission waits until the disk no longer blocks one of its own calls.
-func (d *Disk) awaitAdmission(c *Call) error {
 	for began := time.Now(); ; {
 		wait, errno := d.Admit(c, time.Since(began))
 		if errno != 0 {
 			return errno
 		}
 		if wait == 0 {
-			return nil
+			_, err := d.Record(c)
+			return err
 		}
 		time.Sleep(wait)
 	}

@@ -42,7 +42,6 @@ type Disk struct {
 	dir         string
 	backingData string // dataDir in liveDir
 	direct      bool   // not mounted; see NewDirect
-	delaysMarks bool   // see DelayMarks
 
 	mountMu sync.Mutex // held while the disk is unmounted, modified offline or mounted
 	server  *fuse.Server

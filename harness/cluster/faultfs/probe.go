@@ -112,11 +112,6 @@ func (d *Disk) writeSynced(path string) (r cluster.DiskTest) {
 // would put off the cut until it had also finished the program's syncs.
 func (d *Disk) Mark() error {
 	path := d.path(liveDir, probeDir, "mark")
-	if d.delaysMarks {
-		if err := d.awaitAdmission(&Call{Kind: cluster.CallSync, Path: path}); err != nil {
-			return err
-		}
-	}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -144,10 +139,6 @@ func (d *Disk) Mark() error {
 	_, err = file.Write(probeBytes)
 	return err
 }
-
-// DelayMarks makes [Disk.Mark] wait for one sync of a slow disk from [NewDirect]. A stored simulation whose power cuts did
-// so needs that to repeat its course. Call it before the disk is used.
-func (d *Disk) DelayMarks() { d.delaysMarks = true }
 
 // checkMark verifies a power cut by reading the probe file that [Disk.Mark] wrote. It returns a description
 // of how much of the file is left.

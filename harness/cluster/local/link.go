@@ -43,6 +43,7 @@ func newLink() *link {
 // connPair is a proxied connection: one socket to the client and one to the server.
 type connPair struct {
 	client, server socket
+	flow           duplex.Flow
 	// isBroken is true once the stream cannot continue. Each node then gets a reset as soon as its link carries one.
 	isBroken atomic.Bool
 	// silent is true while one of the nodes has no power. Nothing may then tell the other that the connection has ended.
@@ -308,7 +309,8 @@ func (r *relay) forward(b []byte) {
 		return
 	}
 
-	defer duplex.MayStall(r.pair.reset)()
+	r.pair.flow.Note(time.Now())
+	defer r.pair.flow.MayStall(r.pair.reset)()
 	_, err := r.dst.conn.Write(b)
 	if err == nil {
 		return

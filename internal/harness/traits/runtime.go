@@ -62,5 +62,4 @@ func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProces
 //   - Version 2 probes a fault by the sum of all that overlap it, and refills a queue after an unanswered dequeue. It
 //     pauses several leaders in a default run, and sends read-only transactions where a load asks for reads. A
 //     probe after the faults that got stuck still reads the workload's keys.
-//   - Version 3 cuts the power without waiting for a slow disk. It probes a hidden fault as soon as that can be seen.
-const LoopVersion = 3
+const LoopVersion = 2

@@ -53,7 +53,6 @@ func (r *runtime) Start(
 	config.SharedLocalhost = cluster.SharesLocalhost(sys)
 	config.UnseededTimers = !r.job.Test.SeededTimers
 	config.KeepsLongDelays = r.keepsLongDelays
-	config.ResetsCrossCuts = r.job.Test.LoopVersion < 3
 	if r.job.Probe != nil {
 		config.Probe = *r.job.Probe
 	}
@@ -117,9 +116,6 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		}
 		if err != nil {
 			return nil, fmt.Errorf("prepare %s: %w", id, err)
-		}
-		if faultyDisks && c.loopVersion < 3 {
-			c.disks[id].DelayMarks()
 		}
 
 		ip := host.IP().String()

@@ -92,7 +92,7 @@ func (st *stream) deliver() {
 		return
 	}
 	if st.link.traffic.Reset {
-		isUnheard := w.link(st.target, st.from.host).cut && !w.config.ResetsCrossCuts
+		isUnheard := w.link(st.target, st.from.host).cut
 		if isUnheard {
 			st.retransmit(w.now)
 			return

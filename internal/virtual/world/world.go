@@ -45,9 +45,6 @@ type Config struct {
 	UnseededTimers bool
 	// KeepsLongDelays lets packets keep any delay when their link is restored, as in release 7 and earlier.
 	KeepsLongDelays bool
-	// ResetsCrossCuts lets a link that resets connections tell the sender even if the way back is cut, as in runs before
-	// loop version 3.
-	ResetsCrossCuts bool
 	// Probe is an experiment on the run; see [World.Trace].
 	Probe trace.Probe
 }
