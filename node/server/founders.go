@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/node/kv"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -57,31 +58,70 @@ func (s *Server) withhold(send replica.Send) bool {
 	return true
 }
 
-// catchUpWait is how long a server whose log contradicts Config.Bootstrap waits to learn of a change of members.
-const catchUpWait = 5 * time.Second
+// checkSoleMember returns an error if this server is its cluster's only member, and Config.Bootstrap names a server that
+// has never been one. No change of members can have passed such a server by, so it need not ask anybody.
+func (s *Server) checkSoleMember() error {
+	status := s.status.Load()
+	members := status.Configuration.Servers
+	if len(members) != 1 || members[0].ID != s.cfg.Replica.ID {
+		return nil
+	}
+
+	// The configuration's index does not tell whether there were others, because a change of address advances it too.
+	isStranger := func(named raft.Server) bool {
+		return named.ID != s.cfg.Replica.ID && s.cfg.Disks != nil && s.cfg.Disks.wasNeverMember(named.ID)
+	}
+	if contradictsFounders(s.cfg.Bootstrap, status) || slices.ContainsFunc(s.cfg.Bootstrap.Servers, isStranger) {
+		return otherMembersError(s.cfg.Bootstrap, status)
+	}
+	return nil
+}
 
 // checkFounders returns an error if Config.Bootstrap names other servers than the cluster has had since its founding.
 // Once the members have changed, any list is accepted, because operators may either keep the founders or update it.
 //
-// The event loop must be running. checkFounders returns early if ctx ends.
+// The members may have changed while this server was down, and only a leader can tell. So checkFounders waits for one,
+// for as long as that takes or until ctx ends. Meanwhile the server takes part in Raft, since the election may need its
+// vote, but [Server.Do] refuses all clients.
 func (s *Server) checkFounders(ctx context.Context) error {
-	deadline := time.Now().Add(catchUpWait)
+	status := s.status.Load()
+	if !s.refusesClients.Load() || isSoleFounder(status) { // see checkSoleMember
+		return nil
+	}
+	s.log.Warn("serves nothing until a leader confirms that the members have changed: if they have, start a majority of them; "+
+		"if not, --peers adds and removes no member. "+otherMembersRemedy(status),
+		"peers", s.cfg.Bootstrap, "members", status.Configuration)
+
 	for {
-		status := s.status.Load()
+		isCaughtUp := s.catchUp(ctx)
+		status = s.status.Load()
 		if !contradictsFounders(s.cfg.Bootstrap, status) {
+			s.refusesClients.Store(false)
+			s.log.Info("serves, as the members have changed", "members", status.Configuration)
 			return nil
 		}
-
-		// The members may have changed while this server was down, unless it was the only one.
-		if isSoleFounder(status) || time.Now().After(deadline) {
-			return otherFoundersError(s.cfg.Bootstrap, status)
+		if isCaughtUp {
+			return otherMembersError(s.cfg.Bootstrap, status)
 		}
+
 		select {
 		case <-time.After(s.cfg.Replica.HeartbeatInterval):
 		case <-ctx.Done():
-			return ctx.Err()
+			return nil
 		}
 	}
+}
+
+// catchUp tries to bring s.status up to date with all that the cluster has committed so far, and reports whether it did.
+func (s *Server) catchUp(ctx context.Context) bool {
+	read := func(consistency replica.Consistency) bool {
+		request := replica.Request{Forward: true, Read: &replica.Read{Query: kv.Query{Key: "any"}, Consistency: consistency}}
+		return s.do(ctx, request).Err == nil
+	}
+
+	// A server answers a linearizable read only once it has applied those entries (thesis §6.4). But the loop replies
+	// before it publishes the status of that round, so the second read waits for a later round.
+	return read(replica.Linearizable) && read(replica.Stale)
 }
 
 // contradictsFounders reports whether a server's members are still the founders, and "named" lists other servers.
@@ -93,19 +133,21 @@ func contradictsFounders(named raft.Configuration, status *replica.Status) bool 
 	return !slices.EqualFunc(named.Servers, status.Configuration.Servers, hasSameID)
 }
 
-// otherFoundersError tells the operator how to resolve a contradiction between "named" and a server's founders.
-func otherFoundersError(named raft.Configuration, status *replica.Status) error {
-	founders := status.Configuration
-	remedy := fmt.Sprintf("The data is intact: restore --peers (with Compose: senkei compose --nodes %d), "+
-		"and then change the members with --join and DELETE /members", len(founders.Servers))
+// otherMembersError tells the operator that "named" contradicts a server's members, and how to resolve that.
+func otherMembersError(named raft.Configuration, status *replica.Status) error {
+	return fmt.Errorf("--peers names [%s], but this directory belongs to a cluster of [%s], "+
+		"and --peers adds and removes no member. %s", named, status.Configuration, otherMembersRemedy(status))
+}
+
+// otherMembersRemedy returns the advice for a server whose members contradict Config.Bootstrap.
+func otherMembersRemedy(status *replica.Status) string {
+	restore := fmt.Sprintf("The data is intact: restore --peers (with Compose: senkei compose --nodes %d, then docker compose up -d), "+
+		"and then change the members with --join and DELETE /members", len(status.Configuration.Servers))
 
 	// Such a directory may be left over from an earlier edit, so its founders need not be the ones with the data.
 	if !hasSeenElection(status) {
-		remedy = "This node has stored no data yet: restore the --peers with which the cluster last served"
+		restore = "This node has stored no data yet: restore the --peers with which the cluster last served"
 	}
 
-	return fmt.Errorf("--peers names [%s], but this directory belongs to a cluster of [%s], "+
-		"and --peers adds and removes no member. %s. "+
-		"To begin an empty cluster instead, give all nodes new directories (with Compose, see senkei compose --help)",
-		named, founders, remedy)
+	return restore + ". To begin an empty cluster instead, give all nodes new directories (with Compose, see senkei compose --help)"
 }

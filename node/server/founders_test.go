@@ -3,11 +3,13 @@ package server
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/node/kv"
 	"senkei/node/raft"
 	"senkei/node/replica"
 )
@@ -68,6 +70,29 @@ func (m *machines) leader() virtualServer {
 	return leaders[0]
 }
 
+// requireRefusal checks that a server refuses clients, stops it, and checks that it has given the advice.
+func (m *machines) requireRefusal(id raft.ID, advice string) {
+	m.t.Helper()
+	s := m.servers[id]
+	stale := replica.Request{Read: &replica.Read{Query: kv.Query{Key: "x"}, Consistency: replica.Stale}}
+	require.NotNil(m.t, s.Do(m.t.Context(), stale).Err)
+	require.True(m.t, s.put("refused").Definite)
+
+	said := m.log.String()
+	if err := s.stop(); err != nil {
+		said = err.Error()
+	}
+	require.Contains(m.t, said, advice)
+}
+
+// change has the leader add or remove a server.
+func (m *machines) change(kind raft.ChangeKind, id raft.ID) {
+	m.t.Helper()
+	change := raft.Change{Kind: kind, Server: raft.Server{ID: id, Addr: string(id)}}
+	require.Nil(m.t, m.leader().Do(m.t.Context(), replica.Request{Change: &change}).Err)
+	advanceTime(3 * time.Second)
+}
+
 func TestOtherFoundersServeNothingAndSpareTheData(t *testing.T) {
 	for _, before := range []int{1, 2, 3, 5} {
 		for _, after := range []int{1, 2, 3, 5} {
@@ -87,12 +112,12 @@ func TestOtherFoundersServeNothingAndSpareTheData(t *testing.T) {
 					require.Empty(t, m.leaders())
 
 					m.boot(old...)
-					advanceTime(catchUpWait)
+					advanceTime(10 * time.Second)
 					require.Empty(t, m.leaders())
 					for _, id := range old {
-						require.ErrorContains(t, m.servers[id].stop(), "--peers adds and removes no member")
+						m.requireRefusal(id, fmt.Sprint("senkei compose --nodes ", before))
 					}
-					m.halt(added...)
+					m.halt(m.names...)
 
 					m.names = firstNames(before)
 					m.boot(m.names...)
@@ -109,11 +134,11 @@ func TestOnlyAServerWithDataNamesTheSizeToRestore(t *testing.T) {
 		for _, size := range []int{1, 3, 5} {
 			m.names = firstNames(size)
 			m.boot(m.names...)
-			advanceTime(catchUpWait)
 			m.halt(m.names...)
 		}
-		require.ErrorContains(t, m.servers["n1"].stop(), "senkei compose --nodes 1")
-		require.ErrorContains(t, m.servers["n2"].stop(), "has stored no data")
+		m.requireRefusal("n1", "senkei compose --nodes 1")
+		m.requireRefusal("n2", "has stored no data")
+		require.NotContains(t, m.log.String(), "senkei compose --nodes 3")
 	})
 }
 
@@ -185,19 +210,140 @@ func TestAnyPeersAreAcceptedOnceTheMembersHaveChanged(t *testing.T) {
 				m.halt("n3") // its log will still list the founders
 				advanceTime(3 * time.Second)
 
-				add := raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: "n4", Addr: "n4"}}
-				require.Nil(t, m.leader().Do(t.Context(), replica.Request{Change: &add}).Err)
-				advanceTime(3 * time.Second)
+				m.change(raft.AddServer, "n4")
 				m.halt("n1", "n2", "n4")
 
+				// No leader can tell n3 of the change for a long time, and then none is elected without n3.
 				m.names = firstNames(peers)
-				m.boot(firstNames(4)...)
-				advanceTime(catchUpWait)
-				for _, s := range m.servers {
-					require.True(t, s.runs())
-					require.Len(t, s.is().Configuration.Servers, 4)
+				m.boot("n3")
+				advanceTime(time.Minute)
+				m.boot("n2", "n4")
+				require.Nil(t, m.servers["n3"].put("x"))
+				require.Len(t, m.servers["n3"].is().Configuration.Servers, 4)
+			})
+		})
+	}
+}
+
+func TestAFollowerWithOtherFoundersExitsOnceItHasCaughtUp(t *testing.T) {
+	runMachines(t, 3, func(t *testing.T, m *machines) {
+		m.boot(m.names...)
+		m.halt("n3")
+
+		m.names = firstNames(4)
+		m.boot("n3")
+		require.ErrorContains(t, m.servers["n3"].stop(), "--peers adds and removes no member")
+		require.Nil(t, m.leader().put("x"))
+	})
+}
+
+// The follower applies many entries of the current term before it reaches the change.
+func TestAFollowerFarBehindAChangeOfMembersServes(t *testing.T) {
+	runMachines(t, 3, func(t *testing.T, m *machines) {
+		m.boot(firstNames(4)...)
+		m.halt("n3")
+		advanceTime(3 * time.Second)
+		large := kv.Command{Op: kv.Put, Key: "x", Value: strings.Repeat("v", 100_000)}
+		for range 50 {
+			require.Nil(t, m.leader().Do(t.Context(), replica.Request{Command: large}).Err)
+		}
+		m.change(raft.AddServer, "n4")
+
+		m.names = firstNames(4)
+		m.boot("n3")
+		require.True(t, m.servers["n3"].holds(t, "x"))
+	})
+}
+
+// compactEagerly makes the servers drop all but the last few entries of their logs.
+func (m *machines) compactEagerly() {
+	withDisks := m.adjust
+	m.adjust = func(cfg *Config) {
+		withDisks(cfg)
+		cfg.Replica.SnapshotMargin = 4
+	}
+}
+
+// compactMembers writes until the leader's log has lost all changes of members.
+func (m *machines) compactMembers() {
+	for range 30 {
+		require.Nil(m.t, m.leader().put("x"))
+	}
+	advanceTime(3 * time.Second)
+	status := m.leader().is()
+	require.Greater(m.t, status.FirstIndex, status.ConfigurationIndex)
+}
+
+func TestASoleMemberAcceptsOnlyFormerMembersAsPeers(t *testing.T) {
+	for name, c := range map[string]struct {
+		founders, everMembers int
+		leaveAlone            func(m *machines)
+	}{
+		"moved": {1, 1, func(m *machines) {
+			m.halt("n1")
+			adjust := m.adjust
+			m.adjust = func(cfg *Config) {
+				adjust(cfg)
+				cfg.PeerAdvertise = "elsewhere"
+			}
+			m.boot("n1")
+			m.adjust = adjust
+		}},
+		"grown and shrunk": {1, 2, func(m *machines) {
+			m.boot("n2")
+			m.change(raft.AddServer, "n2")
+			m.change(raft.RemoveServer, "n2")
+			m.halt("n2")
+		}},
+		"shrunk": {3, 3, func(m *machines) {
+			m.change(raft.RemoveServer, "n2")
+			m.change(raft.RemoveServer, "n3")
+			m.halt("n2", "n3")
+		}},
+		"recovered": {3, 3, func(m *machines) {
+			m.halt(m.names...)
+			survivor := m.servers["n1"]
+			survivor.store = virtualDiskOf(survivor.store.Clone())
+			_, err := ForceNewCluster(raft.Server{ID: "n1"}, survivor.store, openDisks(m.t, m.dirs["n1"]))
+			require.NoError(m.t, err)
+			m.servers["n1"] = survivor
+			m.boot("n1")
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runMachines(t, c.founders, func(t *testing.T, m *machines) {
+				m.compactEagerly()
+				m.boot(m.names...)
+				c.leaveAlone(m)
+				m.compactMembers()
+				m.halt("n1")
+
+				m.names = firstNames(c.everMembers + 1)
+				m.boot("n1")
+				require.ErrorContains(t, m.servers["n1"].stop(), "--peers adds and removes no member")
+
+				for _, size := range []int{c.everMembers, 1} {
+					m.names = firstNames(size)
+					m.boot("n1")
+					require.True(t, m.leader().holds(t, "x"))
+					m.halt("n1")
 				}
 			})
 		})
 	}
+}
+
+// An earlier release recorded no members, and may have compacted them away.
+func TestASoleMemberThatHasForgottenItsFoundersAcceptsThem(t *testing.T) {
+	runMachines(t, 2, func(t *testing.T, m *machines) {
+		m.compactEagerly()
+		m.boot(m.names...)
+		m.change(raft.RemoveServer, "n2")
+		m.compactMembers()
+		m.halt(m.names...)
+
+		m.dirs["n1"] = t.TempDir()
+		m.boot("n1")
+		require.True(t, m.leader().holds(t, "x"))
+	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"senkei/node/limits"
 	"senkei/node/raft"
+	"senkei/node/replica"
 )
 
 // This file stores the identity of a data directory: the ID of its cluster, and the names of that cluster's disks.
@@ -30,6 +31,9 @@ type Disks struct {
 	path   string
 	Own    string             `json:"own"`
 	Others map[raft.ID]string `json:"others"`
+	// Members lists the servers that have been members since the founding, as far as Others may lack them. It is
+	// empty if the log had lost the founders before they were recorded.
+	Members []raft.ID `json:"members,omitempty"`
 	// ClusterID identifies the cluster that the directory belongs to. It is empty until the server founds or joins
 	// a cluster.
 	ClusterID string `json:"cluster_id,omitempty"`
@@ -128,7 +132,7 @@ func (d *Disks) adopt(own raft.ID, peer identity) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	next := Disks{path: d.path, Own: d.Own, Others: map[raft.ID]string{}, ClusterID: d.ClusterID, DataLoss: d.DataLoss}
+	next := Disks{path: d.path, Own: d.Own, Others: map[raft.ID]string{}, Members: d.Members, ClusterID: d.ClusterID, DataLoss: d.DataLoss}
 	maps.Copy(next.Others, peer.disks)
 	maps.Copy(next.Others, d.Others)
 	delete(next.Others, own)
@@ -164,6 +168,48 @@ func (d *Disks) setClusterID(id string) error {
 		return fmt.Errorf("store the directory's identity: %w", err)
 	}
 	return nil
+}
+
+// recordMembers durably adds to d.Members the servers in a log, which compaction will drop, and those in d.Others.
+func (d *Disks) recordMembers(found replica.Disk) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	// A list without the founders would make strangers of them.
+	if len(d.Members) == 0 && found.Base.ConfigurationIndex != 1 {
+		return nil
+	}
+
+	servers := slices.Clone(found.Base.Configuration.Servers)
+	for _, e := range found.Entries {
+		if e.Kind == raft.Reconfigure {
+			servers = append(servers, e.Configuration.Servers...)
+		}
+	}
+	members := slices.AppendSeq(slices.Clone(d.Members), maps.Keys(d.Others))
+	for _, s := range servers {
+		members = append(members, s.ID)
+	}
+	slices.Sort(members)
+	members = slices.Compact(members)
+
+	if slices.Equal(members, d.Members) {
+		return nil
+	}
+	d.Members = members
+	if err := d.write(); err != nil {
+		return fmt.Errorf("store the directory's identity: %w", err)
+	}
+	return nil
+}
+
+// wasNeverMember reports whether the directory knows its cluster's members since the founding, and a server is not
+// among them.
+func (d *Disks) wasNeverMember(id raft.ID) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	return len(d.Members) > 0 && !slices.Contains(d.Members, id) && d.Others[id] == ""
 }
 
 // recordDataLoss durably sets d.DataLoss.

@@ -53,6 +53,11 @@ func ForceNewCluster(survivor raft.Server, store storage.Store, disks *Disks) (R
 	}
 	survivor.Addr = cmp.Or(survivor.Addr, stored.Addr)
 
+	// The survivor forgets the disks of the old cluster, but may be restarted with that cluster's --peers.
+	if err := disks.recordMembers(found); err != nil {
+		return Recovery{}, err
+	}
+
 	// Change the identity first. After a crash between the two writes, the forged entry must not be able to reach
 	// the old cluster. The disk gets a new name too, since a known disk outweighs a different cluster ID.
 	alone := raft.NewConfiguration(survivor)

@@ -21,8 +21,13 @@ type request struct {
 	answer chan<- replica.Reply // buffered, so that the loop never blocks
 }
 
-// Do hands a request to the loop and waits for the reply.
+// Do hands a request to the loop and waits for the reply. It refuses the request while Config.Bootstrap contradicts the
+// cluster's founders; see [Server.checkFounders].
 func (s *Server) Do(ctx context.Context, r replica.Request) replica.Reply {
+	if s.refusesClients.Load() {
+		return replica.Reply{Err: &replica.Error{Code: replica.NoLeader, Definite: true}}
+	}
+
 	began := time.Now()
 	reply := s.do(ctx, r)
 	s.metrics.observeRequest(r, reply.Err, time.Since(began))

@@ -68,6 +68,8 @@ type Server struct {
 	notMember   atomic.Bool           // the cluster does not list this server; see removal.go
 	ended       chan struct{}         // closed when the loop has stopped
 
+	refusesClients atomic.Bool // Config.Bootstrap contradicts the founders, and no change of members is known yet
+
 	// Only the loop's goroutine uses the fields below.
 	waiting map[uint64]chan<- replica.Reply // by Request.ID
 	lastID  uint64
@@ -113,6 +115,7 @@ func (s *Server) start() error {
 	}
 	status := s.replica.Status()
 	s.status.Store(&status)
+	s.refusesClients.Store(contradictsFounders(s.cfg.Bootstrap, &status))
 	s.log.Info("starts", "servers", status.Configuration, "peer-listen", s.cfg.Peers.Addr().String(),
 		"client-listen", s.cfg.Clients.Addr().String(), "term", found.Hard.Term, "base", found.Base.Index,
 		"entries", len(found.Entries), "applied", found.State.Applied, "keys", len(found.State.Items))
@@ -175,6 +178,9 @@ func (s *Server) loadIdentity(found replica.Disk) error {
 	if disks.DataLoss != "" {
 		return errors.New(disks.DataLoss)
 	}
+	if err := disks.recordMembers(found); err != nil {
+		return err
+	}
 
 	// Until a founder has met a peer or seen an election, nothing depends on its ID. It derives the ID at each start, so
 	// that the operator can correct --cluster.
@@ -194,7 +200,7 @@ func (s *Server) loadIdentity(found replica.Disk) error {
 
 // Run serves clients and peers until ctx ends, and then stops cleanly and returns nil. It returns early with
 // an error if the disk or the client listener fails, if the server finds that it has lost data, or if Config.Bootstrap
-// contradicts the cluster's founders.
+// contradicts the cluster's members.
 //
 // Run may be called only once, and closes everything before it returns.
 func (s *Server) Run(ctx context.Context) error {
@@ -204,6 +210,11 @@ func (s *Server) Run(ctx context.Context) error {
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		if err := s.serveClients(running); err != nil {
+			stop(err)
+		}
+	})
+	serving.Go(func() {
+		if err := s.checkFounders(running); err != nil {
 			stop(err)
 		}
 	})
@@ -232,7 +243,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 // serveClients serves the client port until the HTTP server is shut down, and closes the listener.
 func (s *Server) serveClients(ctx context.Context) error {
-	if err := s.checkFounders(ctx); err != nil {
+	if err := s.checkSoleMember(); err != nil {
 		return errors.Join(err, s.cfg.Clients.Close())
 	}
 	s.moveIfAlone(ctx) // before serving, because servers join through the client port
