@@ -14,9 +14,8 @@ import (
 	"senkei/internal/run/usage"
 )
 
-// composeReset removes the containers and volumes of a cluster of any size. A plain "down -v" would leave those that the
-// current file does not list, and they would tell the next larger cluster that it was wiped.
-var composeReset = fmt.Sprintf("senkei compose --nodes %d -o - | docker compose -f - down -v", compose.MaxNodes)
+// composeReset removes the containers and volumes of a cluster of any size.
+const composeReset = "docker compose down -v"
 
 func composeCommand() *cobra.Command {
 	var nodes int
@@ -28,8 +27,9 @@ func composeCommand() *cobra.Command {
 Dockerfile in a checkout of Senkei; then docker compose up -d --build starts them, docker compose logs node1 -f
 follows one and docker compose down removes them.
 
-Their data stays in volumes, and with it the size of their cluster. Another number of nodes refuses to serve,
-and the earlier number finds its data again. A file that you have edited is never replaced.
+Their data stays in volumes, and with it the size of their cluster. After you change the number of nodes,
+docker compose up -d removes any surplus ones, and the others refuse to serve. The earlier number finds its
+data again. A file that you have edited is never replaced.
 
 To begin an empty cluster of any size, remove all earlier nodes and their data:
 
@@ -58,7 +58,8 @@ To begin an empty cluster of any size, remove all earlier nodes and their data:
 
 			text := fmt.Sprintf("%s describes %s\n", file.Path, textfmt.Count(nodes, "node"))
 			if earlier != 0 && earlier != nodes {
-				text += fmt.Sprintf("It described %d before. If you started that cluster, this one will refuse to serve from its volumes.\n"+
+				text += fmt.Sprintf("It described %d before. If you started that cluster, it runs until the next docker compose up -d.\n"+
+					"The nodes then refuse to serve from its volumes.\n"+
 					"Go back with --nodes %[1]d, or delete them with their data, in the file's folder:\n  %[2]s\n", earlier, composeReset)
 			}
 			_, err = io.WriteString(cmd.OutOrStdout(), text)

@@ -52,9 +52,10 @@ func Write(w io.Writer, nodes int) error {
 	return render(w, templates.Lookup(currentTemplate), nodes, binarySuffix())
 }
 
-// Recognize reports whether text is exactly a file that [Write] produced, in any release and on any system. If so, it
-// returns the file's number of nodes.
+// Recognize reports whether text is a file that [Write] produced, in any release and on any system. If so, it returns the
+// file's number of nodes. Only the line ends may differ, because Git converts them on Windows.
 func Recognize(text []byte) (nodes int, isUnedited bool) {
+	text = withUnixLineEnds(text)
 	if _, err := fmt.Sscanf(string(text), "# %d senkei nodes", &nodes); err != nil || nodes < 1 || nodes > MaxNodes {
 		return 0, false
 	}
@@ -62,7 +63,7 @@ func Recognize(text []byte) (nodes int, isUnedited bool) {
 	for _, t := range templates.Templates() {
 		for _, suffix := range []string{"", "-linux-amd64", "-linux-arm64", binarySuffix()} {
 			var written bytes.Buffer
-			if err := render(&written, t, nodes, suffix); err == nil && bytes.Equal(written.Bytes(), text) {
+			if err := render(&written, t, nodes, suffix); err == nil && bytes.Equal(withUnixLineEnds(written.Bytes()), text) {
 				return nodes, true
 			}
 		}
@@ -70,17 +71,26 @@ func Recognize(text []byte) (nodes int, isUnedited bool) {
 	return 0, false
 }
 
+func withUnixLineEnds(text []byte) []byte {
+	return bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
+}
+
 // render executes a template for the given number of nodes, and a result of [binarySuffix].
 func render(w io.Writer, t *template.Template, nodes int, suffix string) error {
 	var all []node
+	for i := 1; i <= MaxNodes; i++ {
+		all = append(all, node{Name: fmt.Sprintf("node%d", i), Port: 8000 + i})
+	}
+
 	var peers []string
-	for i := 1; i <= nodes; i++ {
-		n := node{Name: fmt.Sprintf("node%d", i), Port: 8000 + i}
-		all = append(all, n)
+	for _, n := range all[:nodes] {
 		peers = append(peers, fmt.Sprintf("%s=%s:7000", n.Name, n.Name))
 	}
+
+	// Compose leaves a container running if the file omits its service. Declaring only the volumes would not do either,
+	// because "docker compose" ignores those that no service uses. So the surplus nodes are services without replicas.
 	return t.Execute(w, struct {
-		Nodes     []node
-		Peers, On string
-	}{all, strings.Join(peers, ","), suffix})
+		Nodes, Surplus []node
+		Peers, On      string
+	}{all[:nodes], all[nodes:], strings.Join(peers, ","), suffix})
 }

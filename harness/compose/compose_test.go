@@ -44,20 +44,27 @@ func TestNodesHavePeersPortsAndVolumes(t *testing.T) {
 				Command []string
 				Ports   []string
 				Volumes []string
+				Deploy  map[string]int
 			}
 			Volumes map[string]any
 		}
 		require.NoError(t, yaml.Unmarshal(composeFile(t, nodes), &file))
-		require.Len(t, file.Services, nodes)
-		require.Len(t, file.Volumes, nodes)
-		for i := 1; i <= nodes; i++ {
+		require.Len(t, file.Services, compose.MaxNodes)
+		require.Len(t, file.Volumes, compose.MaxNodes)
+		for i := 1; i <= compose.MaxNodes; i++ {
 			name := fmt.Sprintf("node%d", i)
 			s := file.Services[name]
+			require.Equal(t, []string{name + ":/data"}, s.Volumes)
+			require.Contains(t, file.Volumes, name)
+			if i > nodes {
+				require.Equal(t, map[string]int{"replicas": 0}, s.Deploy)
+				continue
+			}
+
+			require.Empty(t, s.Deploy)
 			require.Contains(t, s.Command, "--id="+name)
 			require.Equal(t, nodes, strings.Count(s.Command[1], ":7000"))
 			require.Equal(t, []string{fmt.Sprintf("127.0.0.1:%d:8080", 8000+i)}, s.Ports)
-			require.Equal(t, []string{name + ":/data"}, s.Volumes)
-			require.Contains(t, file.Volumes, name)
 		}
 	}
 }
@@ -88,6 +95,10 @@ func TestOnlyUneditedFilesAreRecognized(t *testing.T) {
 		require.True(t, isUnedited, text)
 		require.Equal(t, want, nodes)
 
+		nodes, isUnedited = compose.Recognize([]byte(strings.ReplaceAll(text, "\n", "\r\n")))
+		require.True(t, isUnedited, text)
+		require.Equal(t, want, nodes)
+
 		for _, edited := range []string{
 			text + "# mine\n",
 			text[:len(text)/2],
@@ -113,7 +124,7 @@ func TestTheComposeToolsAcceptTheFile(t *testing.T) {
 			require.NoError(t, os.WriteFile(path, composeFile(t, 5), 0o600))
 			out, err := exec.Command(tool[0], append(tool[1:], "-f", path, "config", "--services")...).CombinedOutput()
 			require.NoError(t, err, string(out))
-			require.ElementsMatch(t, []string{"node1", "node2", "node3", "node4", "node5"}, strings.Fields(string(out)))
+			require.Subset(t, strings.Fields(string(out)), []string{"node1", "node2", "node3", "node4", "node5"})
 		})
 	}
 }

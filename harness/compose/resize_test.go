@@ -50,7 +50,6 @@ func newProject(t *testing.T) *project {
 	require.NoError(t, os.WriteFile(filepath.Join(p.dir, "Dockerfile"), []byte(senkei.Dockerfile), 0o644))
 
 	t.Cleanup(func() {
-		p.resize(3)
 		p.compose("down", "--volumes", "--timeout", "0")
 		_ = exec.Command("docker", "rmi", "localhost/"+p.name).Run() // the build may have failed
 	})
@@ -76,6 +75,14 @@ func (p *project) compose(args ...string) string {
 	stdout, err := cmd.Output()
 	require.NoError(p.t, err, "%s: %s", args, &stderr)
 	return strings.TrimSpace(string(stdout))
+}
+
+// list runs a listing command of Docker, and returns the IDs of the project's objects, including orphans.
+func (p *project) list(args ...string) []string {
+	args = append(args, "--quiet", "--filter", "label=com.docker.compose.project="+p.name)
+	stdout, err := exec.Command("docker", args...).Output()
+	require.NoError(p.t, err)
+	return strings.Fields(string(stdout))
 }
 
 func (p *project) client(node string) *api.Client {
@@ -118,11 +125,16 @@ func TestAResizedClusterRefusesToServeAndKeepsItsData(t *testing.T) {
 	p.awaitLog("node1", "senkei compose --nodes 1")
 
 	p.resize(1)
-	p.compose("up", "--detach", "--remove-orphans")
+	p.compose("up", "--detach")
+	require.Len(t, p.list("ps", "--all"), 1, "the surplus nodes are gone")
 	restored := p.client("node1")
 	p.await(func(t *assert.CollectT) {
 		reply, err := restored.Get(ctx, "x")
 		require.NoError(t, err)
 		require.Equal(t, "old", reply.Value)
 	})
+
+	// A volume of the larger cluster would bring that cluster back later, beside a new one.
+	p.compose("down", "--volumes")
+	require.Empty(t, p.list("volume", "ls"))
 }
