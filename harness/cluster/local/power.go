@@ -81,6 +81,11 @@ func (l *link) endOutage(id history.NodeID) {
 		if !l.cut {
 			r.resume()
 		}
+
+		// A dial would get through now, even if the way back is cut.
+		if isDial := r.dst.conn == nil; isDial && !l.cut {
+			r.makeSenderDial()
+		}
 	}
 }
 

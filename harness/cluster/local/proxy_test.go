@@ -422,6 +422,46 @@ func TestAMendedLinkWorksWhileTheOppositeOneIsCut(t *testing.T) {
 	r.expectDelivery(r.dial(), r.accept())
 }
 
+// restartPeer listens again on the address of the closed peer.
+func (r *rig) restartPeer() {
+	r.t.Helper()
+	peer, err := net.ListenTCP("tcp", r.peer.Addr().(*net.TCPAddr))
+	require.NoError(r.t, err)
+	r.t.Cleanup(func() { _ = peer.Close() })
+	r.peer = peer
+}
+
+func TestADialWhoseRefusalIsCutOffReachesTheRestartedServer(t *testing.T) {
+	r := newRig(t)
+	r.backward.sever()
+	require.NoError(t, r.peer.Close())
+	client := r.dial()
+	r.expectSilence(client)
+
+	r.restartPeer()
+	server := r.accept()
+	r.expectDelivery(client, server)
+	r.send(server, "lost")
+	r.expectSilence(client)
+}
+
+func TestADialDuringAnOutageEndsWithItThoughTheWayBackIsCut(t *testing.T) {
+	r := newRig(t)
+	established, _ := r.connect()
+	r.backward.sever()
+	r.forward.beginOutage("n2")
+	r.backward.beginOutage("n2")
+	client := r.dial()
+	r.awaitLoss(r.forward)
+	r.expectSilence(client)
+
+	r.forward.endOutage("n2")
+	r.backward.endOutage("n2")
+	r.expectReset(client)
+	r.expectSilence(established)
+	r.expectDelivery(r.dial(), r.accept())
+}
+
 func TestACutHidesAResetFault(t *testing.T) {
 	r := newRig(t)
 	client, server := r.connect()
