@@ -128,9 +128,32 @@ func (f Halt[H]) String() string { return f.facts().injectVerb + " " + f.Targets
 
 func (f Halt[H]) Bind(v View) (Fault, error) {
 	if f.facts().motion == cluster.Stopped {
-		v.Held = slices.DeleteFunc(slices.Clone(v.Held), func(d Damage) bool { return d.isCrashable })
+		return bindTargets(&f, &f.Targets, Targets.bindForCrash, v)
 	}
 	return bindTargets(&f, &f.Targets, Targets.Bind, v)
+}
+
+// bindForCrash is like [Targets.Bind], but accepts a node with a crashable disk if t leaves no choice about that node. It
+// never draws one: a schedule that stalls a follower and kills a follower means two nodes.
+func (t Targets) bindForCrash(v View) (Targets, error) {
+	spec, _ := t.Spec.cutRole()
+	_, repeatsStep := spec.referencedStep()
+
+	var denoted []history.NodeID
+	switch {
+	case spec == "", spec == Trigger, repeatsStep, spec == Followers, spec.beforeBut() == All:
+		denoted = v.Nodes
+	case spec == Leader, spec == LeaderAndFollower, spec == LeaderInMinority:
+		denoted = []history.NodeID{v.Leader}
+	}
+
+	v.Held = slices.Clone(v.Held)
+	for i, d := range v.Held {
+		if d.isCrashable {
+			v.Held[i].Nodes = otherNodes(d.Nodes, denoted)
+		}
+	}
+	return t.Bind(v)
 }
 
 // Needs implements [Fault]. The cluster must be able to stop the targets, bring them back and inspect their

@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -163,6 +164,35 @@ func TestACrashOfAWrittenScheduleDoesNotWaitForAStalledDisk(t *testing.T) {
 	for _, kind := range []string{"kill", "terminate", "power"} {
 		require.Equal(t, []history.NodeID{"n1"}, HitBy(bindOverlapping(t, stall+kind+", targets: n1")[1]))
 		require.Len(t, HitBy(bindOverlapping(t, stall+kind+", targets: all")[1]), 5)
+	}
+}
+
+func TestACrashNeverDrawsAStalledNode(t *testing.T) {
+	hitsStalled := func(stalled history.NodeID, spec Spec, seed uint64) bool {
+		v := view(5, seed)
+		v.Leader = "n1"
+		v.Hit = func(step int) []history.NodeID { return [][]history.NodeID{{stalled}, {"n5"}}[step-1] }
+		stall := Disk{Targets: Targets{Names: v.Hit(1)}, Trouble: cluster.DiskStalled, Crashable: true}
+		v.Held = []Damage{stall.Damage()}
+
+		kill, err := Kill{Targets: Targets{Spec: spec}}.Bind(v)
+		require.NoError(t, err, spec)
+		return slices.Contains(HitBy(kill), stalled)
+	}
+
+	for seed := range uint64(20) {
+		for _, spec := range []Spec{
+			One, Some, MinorityThird, Minority, Majority, MajorityOrMore, Follower, FollowersButOne, LeaderAndFollower,
+			LeaderInMinority, "2-nodes", "2-followers", "follower-but-step-2", "half-but-step-2", "all-but-step-1",
+		} {
+			require.False(t, hitsStalled("n2", spec, seed), spec)
+		}
+		for _, spec := range []Spec{All, Followers, "step-1", "all-but-step-2"} {
+			require.True(t, hitsStalled("n2", spec, seed), spec)
+		}
+		for _, spec := range []Spec{Leader, LeaderAndFollower, LeaderInMinority} {
+			require.True(t, hitsStalled("n1", spec, seed), spec)
+		}
 	}
 }
 

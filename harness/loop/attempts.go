@@ -54,6 +54,10 @@ type attempt struct {
 	interrupted  bool          // a later fault took over nodes that this one was restarting; see start_up_faults.go
 	// runtimeFailedToHeal is set if a try failed for another reason than a node that exited or stayed silent.
 	runtimeFailedToHeal bool
+
+	// A crash on a stalled disk; see stalled_restarts.go.
+	handedOver []history.NodeID // of the crash: the targets that it has left to a stall
+	restarts   stalledRestarts  // of the stall
 }
 
 func newAttempt(s *step, bound nemesis.Fault, leader history.NodeID, now time.Duration) *attempt {

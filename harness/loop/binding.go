@@ -81,6 +81,9 @@ func (lc *lifecycle) view(id, repetition int, trigger history.NodeID) nemesis.Vi
 	for _, other := range lc.steps {
 		if other.isUnderWay() && !other.isRestarting(trigger) {
 			v.Held = append(v.Held, other.attempt.fault.Damage())
+			if down := other.attempt.restarts.down; len(down) > 0 {
+				v.Held = append(v.Held, nemesis.Damage{Nodes: down})
+			}
 		}
 	}
 	return v

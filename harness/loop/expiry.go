@@ -130,9 +130,9 @@ func (lc *lifecycle) announceExpiry(s *step, now time.Duration) {
 
 // mustPostponeHealing reports whether a fault that is due for healing has to wait for another: one that is changing the
 // same links, one that has taken over the nodes to restart, or one that must follow it without a gap. It also waits
-// while the probes find out whether it has vanished.
+// while the probes find out whether it has vanished, and for the restarts that began under a stall.
 func (lc *lifecycle) mustPostponeHealing(s *step, now time.Duration) bool {
-	if s.attempt.probes.mismatches > 0 {
+	if s.attempt.probes.mismatches > 0 || s.attempt.awaitsRestarts() {
 		return true
 	}
 	return lc.areLinksChanging(s.attempt.fault) || lc.awaitsInterrupter(s) || lc.awaitsSuccessor(s, now)

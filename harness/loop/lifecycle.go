@@ -312,7 +312,11 @@ func (lc *lifecycle) heal(s *step, now time.Duration) error {
 
 	lc.reportFaults()
 	lc.announceLinkChange(s)
-	lc.act("heal", s, healAndConfirm(lc.stacked(s)), func(saw string, failure error) error {
+	restartsNodes := a.hasNodesToRestart()
+	lc.act("heal", s, lc.healingAction(s), func(saw string, failure error) error {
+		if restartsNodes && failure == nil {
+			a.restarts.down = nil
+		}
 		return lc.finishHealing(s, saw, failure)
 	})
 	return nil
@@ -338,6 +342,12 @@ func (lc *lifecycle) finishHealing(s *step, saw string, failure error) error {
 	if failure != nil && a.interrupted {
 		s.stage, s.at = unhealed, now
 		a.healErr, a.healDeadline = nil, 0
+		return nil
+	}
+
+	// A stall is not healed until the nodes that crashed under it are back; see stalled_restarts.go.
+	if failure == nil && len(a.restarts.down) > 0 {
+		s.stage, s.at = unhealed, now
 		return nil
 	}
 

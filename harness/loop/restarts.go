@@ -85,7 +85,7 @@ func exitExplains(ctx context.Context, c cluster.Cluster, f nemesis.Fault, failu
 // when the healing began, and the error of the latest attempt, if there was one.
 func (inj *Injector) Restarting(n history.NodeID) (since time.Duration, restarting bool, failure error) {
 	for _, s := range inj.faults.steps {
-		if !slices.Contains(s.damagedNodes(), n) {
+		if !slices.Contains(s.damagedNodes(), n) || slices.Contains(s.attempt.handedOver, n) {
 			continue
 		}
 		if s.stage == healing || s.attempt.healErr != nil {
