@@ -52,12 +52,20 @@ func (Bandwidth) Needs() []cluster.Capability {
 // A link is healed if it beats the limit. The burst may be too slow for that even on a healthy link, so it is enough
 // if the link is about as fast as it was before the fault.
 func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
-	return probeLinks(ctx, c, f.boundLinks, bandwidthTest(f.Kbps), func(r cluster.LinkResult) bool {
+	test, rateMax := bandwidthTest(f.Kbps), f.Kbps+f.Kbps/5
+
+	// Jitter may shorten the burst at the limit, and so raise its rate.
+	if patient, _ := c.(patientTester); patient.jitter > latencyNoise {
+		test.Packets = max(test.Packets, packetsToOutlast(patient.jitter, f.Kbps))
+		rateMax = rateMax * jittersPerBurst / (jittersPerBurst - 1)
+	}
+
+	return probeLinks(ctx, c, f.boundLinks, test, func(r cluster.LinkResult) bool {
 		if r.Heard < 2 { // too few for a rate
 			return want == InForce && crowdsOutProbes(f.Kbps)
 		}
 
-		limited := r.Rate > 0 && r.Rate <= f.Kbps+f.Kbps/5 // Rate is 0 if all packets arrived at once
+		limited := r.Rate > 0 && r.Rate <= rateMax // Rate is 0 if all packets arrived at once
 		if want == Healed && f.healthy.explains(r) {
 			limited = false
 		}
@@ -68,10 +76,34 @@ func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (s
 // bandwidthTest returns a burst of about as much data as a link with the given limit carries in a tenth of a second.
 func bandwidthTest(kbps int) cluster.LinkTest {
 	return cluster.LinkTest{
-		Packets: min(max(kbps/(8*bandwidthProbeBytes*10/1000), 4), 1000), Bytes: bandwidthProbeBytes,
+		Packets: min(max(kbps/(8*bandwidthProbeBytes*10/1000), 4), burstPacketsMax), Bytes: bandwidthProbeBytes,
 		Wait: 4 * time.Second,
 	}
 }
+
+// packetsToOutlast returns the size of a burst that takes jittersPerBurst times the jitter to arrive at the given limit.
+// Jitter changes the duration of a burst by at most its own length. So the burst lasts at least twice the jitter on a
+// limited link, and at most once on any other.
+func packetsToOutlast(jitter time.Duration, kbps int) int {
+	packetTime := 8 * bandwidthProbeBytes * time.Millisecond / time.Duration(kbps)
+	gaps := int(jittersPerBurst*jitter/packetTime) + 1
+	return gaps + 1
+}
+
+// jitterHidesLimit reports whether a burst that outlasts the jitter would be too large for a probe.
+func jitterHidesLimit(jitter time.Duration, kbps int) bool {
+	if jitter <= latencyNoise {
+		return false
+	}
+	return jittersPerBurst*jitter > burstTimeMax || packetsToOutlast(jitter, kbps) > burstPacketsMax
+}
+
+// The size of a probe's burst. The nodes' own traffic waits behind it, so a long one would cause elections.
+const (
+	jittersPerBurst = 3
+	burstTimeMax    = 300 * time.Millisecond
+	burstPacketsMax = 1000
+)
 
 const (
 	// kbpsAlwaysReached is a rate that the burst exceeds on every healthy link, even on a busy machine.

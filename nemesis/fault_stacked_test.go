@@ -153,9 +153,49 @@ func TestAFaultIsHiddenOnlyIfNoLinkShowsIt(t *testing.T) {
 		{"loss, percent: 5", "loss, percent: 1", false},
 		{"bandwidth, kbps: 500", "bandwidth, kbps: 1000", true},
 		{"bandwidth, kbps: 1000", "bandwidth, kbps: 500", false},
+		{"delay, delay: 50ms, jitter: 30ms", "bandwidth, kbps: 1000", false},
+		{"delay, delay: 50ms, jitter: 30ms", "bandwidth, kbps: 100000", true},
+		{"traffic, delay: 20ms, jitter: 60ms, kbps: 1000", "bandwidth, kbps: 700", true},
+		{"delay, delay: 500ms, jitter: 300ms", "bandwidth, kbps: 1000", true},
 	} {
 		faults := bindOverlapping(t, "at: 1s, fault: "+c.below+"; at: 2s, for: 1s, fault: "+c.above)
 		require.Equal(t, c.isHidden, IsHidden(Stacked(faults[1], faults[:1])), "%s above %s", c.above, c.below)
+	}
+}
+
+// jitteryNetwork is a shapedNetwork whose jitter is as misleading as it can be. It shortens each burst on a limited link,
+// and prolongs it on any other.
+type jitteryNetwork struct{ shapedNetwork }
+
+func (n jitteryNetwork) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
+	var results []cluster.LinkResult
+	for _, l := range links {
+		traffic := n.links[l]
+		atOneKbps := time.Duration(8*t.Bytes*(t.Packets-1)) * time.Millisecond
+		span := traffic.Jitter
+		if traffic.Bandwidth > 0 {
+			span = atOneKbps/time.Duration(traffic.Bandwidth) - traffic.Jitter
+		}
+		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Heard: t.Packets, Rate: int(atOneKbps / span)})
+	}
+	return results, nil
+}
+
+func TestJitterNeitherHidesNorFeignsABandwidthLimit(t *testing.T) {
+	for _, jitter := range []string{"6ms", "30ms", "50ms"} {
+		for _, kbps := range []string{"64", "100", "1000", "10000"} {
+			steps := "at: 1s, fault: delay, delay: 100ms, jitter: " + jitter + "; at: 2s, for: 1s, fault: bandwidth, kbps: " + kbps
+			faults := bindOverlapping(t, steps)
+			ctx, c := t.Context(), jitteryNetwork{shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}}
+			require.NoError(t, faults[0].Inject(ctx, c))
+			limit := Stacked(faults[1], faults[:1])
+
+			_, err := Confirm(ctx, c, limit, InForce)
+			require.ErrorIs(t, err, ErrProbeMismatch, steps)
+			require.NoError(t, limit.Inject(ctx, c))
+			_, err = Confirm(ctx, c, limit, InForce)
+			require.NoError(t, err, steps)
+		}
 	}
 }
 

@@ -119,7 +119,11 @@ func (s stacked) checksOn(g linkGroup, want Wanted) (all []linkCheck) {
 	sum := addTraffic(below, own)
 	links := Route{boundLinks: g.links, healthy: s.own.healthy}
 	if want == InForce {
-		add(InForce, effectsOf(measurable(sum, own), links)...)
+		visible := measurable(sum, own)
+		if below.Bandwidth > 0 && sum.Jitter > latencyNoise {
+			visible.Bandwidth = 0 // jitter blurs the difference between two limits
+		}
+		add(InForce, effectsOf(visible, links)...)
 	} else {
 		add(Healed, effectsOf(distinctEffects(own, below), links)...)
 		add(InForce, effectsOf(measurable(below, own), links)...)
@@ -192,8 +196,8 @@ func measurable(sum, own cluster.Traffic) (t cluster.Traffic) {
 	if own.Reorder > 0 && sum.Flap == 0 && isCountable(sum.Reorder, lostPercent(sum)) {
 		t.Reorder = sum.Reorder
 	}
-	keepsBursts := sum.Flap == 0 && sum.Jitter <= latencyNoise && lostPercent(sum) < 50
-	if own.Bandwidth > 0 && keepsBursts {
+	keepsBursts := sum.Flap == 0 && lostPercent(sum) < 50
+	if own.Bandwidth > 0 && sum.Bandwidth > 0 && keepsBursts && !jitterHidesLimit(sum.Jitter, sum.Bandwidth) {
 		t.Bandwidth = sum.Bandwidth
 	}
 	return t
@@ -302,12 +306,12 @@ func (g linkGroup) tester(own cluster.Traffic, want Wanted) patientTester {
 		isShared := g.below != linkFaults{} || g.back != linkFaults{}
 		return patientTester{traffic: addTraffic(below, g.back.traffic), mayBeSilent: isShared}
 	case want == Healed:
-		return patientTester{traffic: below}
+		return patientTester{traffic: below, jitter: below.Jitter}
 	case maySilence(sum):
 		// The silence means something only if packets would have come through without the fault.
-		return patientTester{traffic: below, mayBeSilent: true}
+		return patientTester{traffic: below, jitter: sum.Jitter, mayBeSilent: true}
 	default:
-		return patientTester{traffic: sum}
+		return patientTester{traffic: sum, jitter: sum.Jitter}
 	}
 }
 
@@ -315,7 +319,8 @@ func (g linkGroup) tester(own cluster.Traffic, want Wanted) patientTester {
 type patientTester struct {
 	cluster.Cluster
 	traffic     cluster.Traffic
-	mayBeSilent bool // a link on which nothing is heard passes any probe; see probeLinks
+	jitter      time.Duration // of all faults in force, even those that traffic leaves out
+	mayBeSilent bool          // a link on which nothing is heard passes any probe; see probeLinks
 }
 
 // The limits of a cluster.LinkTest.
