@@ -87,7 +87,16 @@ func (p Process) send(s Signal) error {
 // IsStopped reports whether the process is stopped, as by SIGSTOP.
 func (p Process) IsStopped() bool {
 	stat, err := statOf(p.ID)
-	return err == nil && stat.State == "T"
+	if err != nil {
+		return false
+	}
+
+	// That is the state of the main thread. While a slow disk holds it, only the other threads show a stop.
+	if stat.State == "t" {
+		stopped, _, err := p.Threads()
+		return err == nil && stopped > 0
+	}
+	return stat.State == "T"
 }
 
 // Threads returns how many of the process's threads are stopped, and how many threads it has in total. For a

@@ -44,10 +44,12 @@ func TestAHeldThreadIsStoppedOnlyWithItsProcess(t *testing.T) {
 	stopped, _, err := p.Threads()
 	require.NoError(t, err)
 	require.Zero(t, stopped)
+	require.False(t, p.IsStopped())
 
 	require.NoError(t, p.send(Stop))
 	require.Eventually(t, func() bool {
 		stopped, all, err := p.Threads()
 		return err == nil && stopped == all
 	}, 30*time.Second, 10*time.Millisecond)
+	require.True(t, p.IsStopped())
 }
