@@ -173,6 +173,13 @@ func (d *decoder) convert(p *rawEvent) error {
 			return err
 		}
 	}
+	if p.Type == "info" && p.Process != nil && p.value.Line > 0 {
+		// An event without an invocation may be skipped, and its value tells whether that could explain a violation. No
+		// operation can have seen a value that does not convert.
+		if _, isOpen := d.assembler.Open(&p.Event); !isOpen {
+			p.Value, _ = toField(p.value)
+		}
+	}
 	if p.Type != "invoke" && p.Type != "ok" && d.isMicros(p.value) {
 		p.Value, _ = toField(p.value.Untagged()) // needed only if the file has no invocations
 	}

@@ -53,3 +53,11 @@ func TestHousekeepingChangesNoVerdict(t *testing.T) {
 	require.Equal(t, checker.Valid, r.Verdict.Status)
 	require.Empty(t, r.Reservation)
 }
+
+func TestTheValueOfASkippedEventCountsInEDNToo(t *testing.T) {
+	const text = `{:process 0 :type :invoke :f :write :value 1} {:process 0 :type :ok :f :write :value 1}
+		{:process 2 :type :info :f :poke :value %d}
+		{:process 1 :type :invoke :f :read :value nil} {:process 1 :type :ok :f :read :value 9}`
+	require.Equal(t, checker.Unknown, checkText(t, fmt.Sprintf(text, 9), Request{}).Verdict.Status)
+	require.Equal(t, checker.Invalid, checkText(t, fmt.Sprintf(text, 8), Request{}).Verdict.Status)
+}
