@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/assertions"
 	"senkei/internal/harness/nodelog"
 	"senkei/internal/harness/stacktrace"
@@ -85,7 +87,7 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 			return nil, err
 		}
 		return asProperty(metadataProperty{logsProperty, func() checker.Verdict {
-			return r.checkLines(forbidden, allowed, excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts))
+			return r.checkLines(forbidden, allowed, applied)
 		}})
 	}
 }
@@ -99,10 +101,15 @@ func (t Test) allowedLines() nodelog.Patterns {
 // checkLines searches the nodes' logs for forbidden lines. A line is forbidden if it matches a pattern in
 // forbidden, unless it also matches one in allowed.
 //
-// Such a line makes the verdict Invalid. If the node is excused (see excusedNodes), the verdict is only Unknown.
-func (r Recorded) checkLines(
-	forbidden, allowed nodelog.Patterns, excused map[history.NodeID]bool,
-) checker.Verdict {
+// Such a line makes the verdict Invalid. It is only Unknown if the node is excused (see excusedNodes), or if the line may
+// be about a connection that Senkei closed.
+func (r Recorded) checkLines(forbidden, allowed nodelog.Patterns, applied nemesis.Schedule) checker.Verdict {
+	excused := excusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts)
+
+	// A proxy cannot tell an abandoned connection from one on which a node awaits a rare message. Closing the latter is a
+	// fault of its own, unless the store had to survive lost connections anyway.
+	mayBeOurFault := r.Test.ClosedConnections > 0 && !breaksConnections(applied)
+
 	verdict := checker.Verdict{Status: checker.Valid}
 	for _, n := range r.Test.Nodes {
 		switch line, err := nodelog.Find(r.Dir.files(), n, forbidden, allowed); {
@@ -111,6 +118,10 @@ func (r Recorded) checkLines(
 		case line != "" && excused[n]:
 			verdict = unproved("%s logged %s, but a fault that it need not survive may explain that. "+
 				"If such lines are harmless, put %s in the description", n, line, r.allowForbiddenLines(forbidden, allowed))
+		case line != "" && mayBeOurFault:
+			verdict = unproved("%s logged %s, but Senkei had closed %s, which may explain that. Let the store close the "+
+				"connections that it has done with. If it must survive a lost one, run it with `--nemesis reset`",
+				n, line, textfmt.Count(r.Test.ClosedConnections, "idle connection"))
 		case line != "":
 			return checker.Verdict{
 				Status: checker.Invalid, Kind: forbiddenLine, Summary: "a node logged a line that fails the run",
@@ -119,6 +130,12 @@ func (r Recorded) checkLines(
 		}
 	}
 	return verdict
+}
+
+// breaksConnections reports whether one of the faults ends a node's processes, or cuts or resets its links.
+func breaksConnections(applied nemesis.Schedule) bool {
+	breaking := []cluster.Capability{cluster.CanKill, cluster.CanCutLinks, cluster.CanFlap, cluster.CanReset}
+	return slices.ContainsFunc(applied.Needs(), func(can cluster.Capability) bool { return slices.Contains(breaking, can) })
 }
 
 // listedLinesMax bounds the forbidden lines of a node from which patterns are made.

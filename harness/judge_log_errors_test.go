@@ -229,6 +229,27 @@ func TestAForbiddenLineAfterAHarshFaultNamesTheLineThatAllowsIt(t *testing.T) {
 	require.Equal(t, checker.Valid, judgeNodeLog(t, log, test, applied).Status)
 }
 
+func TestAConnectionThatOnlySenkeiClosedMayExplainAForbiddenLine(t *testing.T) {
+	test := Test{Logs: cluster.LogChecks{Fail: []string{"was cut"}}, ClosedConnections: 3}
+	const log = "the stream was cut\n"
+
+	v := judgeNodeLog(t, log, test, nil)
+	require.Equal(t, checker.Unknown, v.Status)
+	require.Contains(t, v.Reason, "closed 3 idle connections")
+
+	for fault, want := range map[string]checker.Status{
+		"pause": checker.Unknown, "kill": checker.Invalid, "terminate": checker.Invalid, "power": checker.Invalid,
+		"partition": checker.Invalid, "reset": checker.Invalid, "flap, period: 200ms": checker.Invalid,
+	} {
+		applied, err := nemesis.ReadSchedule(strings.NewReader("- {at: 1s, for: 1s, fault: "+fault+", targets: [n1]}"), nemesis.Kinds())
+		require.NoError(t, err)
+		require.Equal(t, want, judgeNodeLog(t, log, test, applied).Status, fault)
+	}
+
+	require.Equal(t, checker.Valid, judgeNodeLog(t, "started\n", test, nil).Status)
+	require.Equal(t, checker.Invalid, judgeNodeLog(t, pythonThread("AssertionError"), test, nil).Status)
+}
+
 func TestAFaultExcusesNoEarlierError(t *testing.T) {
 	fault := nemesis.Disk{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}, Trouble: cluster.DiskFailing}
 	log := pythonThread("OSError: [Errno 5] Input/output error")

@@ -31,6 +31,7 @@ type outcome struct {
 	StartUp, Healed          Duration
 	Interrupted              bool
 	FullDisk, RuntimeFailure string
+	ClosedConnections        int
 	FileSizes                map[string]int64
 
 	// The faults, and how much they tested.

@@ -47,7 +47,9 @@ func (r *run) noteInterventions() {
 	if copier, err := cluster.As[traits.FolderCopier](r.cluster); err == nil {
 		r.note(warningNote, copier.CopiedFolders()...)
 	}
-	if count := r.runtime.countDropped(); count > 0 {
+
+	r.outcome.ClosedConnections = r.runtime.countDropped()
+	if count := r.outcome.ClosedConnections; count > 0 {
 		r.notef(warningNote, "To save open files, Senkei closed %s that the store had left half-closed, unread or "+
 			"unanswered.", textfmt.Count(count, "idle connection"))
 	}

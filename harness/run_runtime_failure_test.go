@@ -79,4 +79,8 @@ func TestARunSaysThatItsProxiesClosedConnections(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "valid", r.Verdict)
 	require.Contains(t, strings.Join(r.Notes, "\n"), "Senkei closed 1 idle connection ")
+
+	stored, err := dir.ReadTest()
+	require.NoError(t, err)
+	require.Equal(t, 1, stored.ClosedConnections)
 }

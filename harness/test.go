@@ -233,6 +233,8 @@ type Test struct {
 	FullDisk string `json:"full_disk,omitempty" part:"outcome"`
 	// RuntimeFailure says which of Senkei's own parts broke during the run. It too makes the verdict unknown.
 	RuntimeFailure string `json:"runtime_failure,omitempty" part:"outcome"`
+	// ClosedConnections counts the idle connections that Senkei's proxies closed to save open files.
+	ClosedConnections int `json:"closed_connections,omitempty" part:"outcome"`
 	// Plays says which steps of the planned schedule belong to which scene.
 	Plays []facts.Play `json:"plays,omitempty" part:"derived"`
 	// Played lists the scenes that were played to their end, with every fault in force.
