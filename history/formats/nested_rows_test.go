@@ -69,6 +69,52 @@ func TestAFieldThatIsOpenedInOneRowIsOpenedInAll(t *testing.T) {
 	}
 }
 
+func TestAFieldOkWithTheOnlyDataOfReadsIsRefusedUntilItIsNamed(t *testing.T) {
+	for _, read := range []history.Value{"1", "0", "2", `"a"`, `{"size":3}`} {
+		rows := []string{`"op":"put","value":` + string(read) + `,"result":{"Ok":null}`, `"op":"get","result":{"Ok":` + string(read) + `}`}
+		_, err := loadRows(t, "", rows...)
+		require.ErrorContains(t, err, "--columns result=result.Ok if", read)
+
+		f, err := loadRows(t, "result=result.Ok", rows...)
+		require.NoError(t, err, read)
+		require.Equal(t, history.OK, f.History.Ops[0].Outcome, read)
+		require.Equal(t, read, f.History.Ops[1].Out.Value)
+	}
+}
+
+func TestAFieldOkBesideTheResultIsAFlag(t *testing.T) {
+	f, err := loadRows(t, "", `"op":"put","value":1,"result":{"ok":0}`, `"op":"get","result":{"ok":1,"value":1}`)
+	require.NoError(t, err)
+	require.Equal(t, history.Unknown, f.History.Ops[0].Outcome)
+	require.Equal(t, history.Value("1"), f.History.Ops[1].Out.Value)
+
+	for columns, flag := range map[string]string{"": "true", "status=result.ok": "1"} {
+		f, err = loadRows(t, columns, `"op":"put","value":1,"result":{"ok":`+flag+`}`, `"op":"get","result":{"ok":`+flag+`}`)
+		require.NoError(t, err, flag)
+		require.Equal(t, history.Absent, f.History.Ops[1].Out.Value, flag)
+	}
+}
+
+func TestAResponseWithoutTheNamedFieldOkIsNoSuccess(t *testing.T) {
+	for _, failure := range []string{`{"Err":"timeout"}`, `{"Err":{"NotLeader":2}}`, `{"Err":null}`, `{"Err":0}`, `null`} {
+		for columns, hit := range map[string]string{"result=result.Ok": "1", "result=result.Ok.Value": `{"Value":1}`} {
+			f, err := loadRows(t, columns, `"op":"put","value":1,"result":{"Ok":null}`, `"op":"get","result":{"Ok":`+hit+`}`,
+				`"op":"put","value":2,"result":`+failure, `"op":"get","result":`+failure)
+			require.NoError(t, err, failure)
+			require.Equal(t, history.OK, f.History.Ops[0].Outcome, failure)
+			require.Equal(t, history.Value("1"), f.History.Ops[1].Out.Value, failure)
+			require.Equal(t, history.Unknown, f.History.Ops[2].Outcome, failure)
+			require.Equal(t, history.Unknown, f.History.Ops[3].Outcome, failure)
+		}
+	}
+}
+
+func TestANullResponseIsASuccessWhereNoneIsSpelledOtherwise(t *testing.T) {
+	f, err := loadRows(t, "result=result.ok", `"op":"put","value":1,"result":null`, `"op":"get","result":{"ok":1}`)
+	require.NoError(t, err)
+	require.Equal(t, history.OK, f.History.Ops[0].Outcome)
+}
+
 func TestAnObjectThatIsAValueStaysWhole(t *testing.T) {
 	f, err := loadRows(t, "",
 		`"op":"transfer","value":{"from":"a","to":"b","amount":1},"result":{"ok":true}`, `"op":"read","result":{"a":4,"b":6}`)

@@ -38,6 +38,9 @@ type envelope struct {
 	fields     map[string]bool // their known fields, folded
 	hasValue   bool            // --columns names one of those fields as the value or the result
 	isObserved bool            // some row holds an envelope here, whatever --columns says
+
+	hasOKVariant bool // --columns takes the result from their field Ok; see [envelopes.isSilentFailure]
+	hasEmptyOK   bool // one of them is {"Ok":null}
 }
 
 // findEnvelopes returns the envelopes of a table.
@@ -52,6 +55,9 @@ func findEnvelopes(rows []jsonObject, o Options) *envelopes {
 		e.isResultNamed = e.isResultNamed || r == roleResult
 		for column := range strings.SplitSeq(columns, "+") {
 			e.addNamed(foldPath(column), r)
+			if response, _, hasOK := strings.Cut(foldPath(column)+".", ".ok."); hasOK && r == roleResult {
+				e.open(response).hasOKVariant = true
+			}
 		}
 	}
 
@@ -135,6 +141,11 @@ func (e *envelope) add(object history.Value) {
 	for name := range object.Entries() {
 		text, _ := name.Text()
 		e.fields[foldName(text)] = true
+	}
+
+	if e.hasOKVariant && !e.hasEmptyOK {
+		name, payload, isVariant := variantOf(object)
+		e.hasEmptyOK = isVariant && name == "ok" && payload == history.Absent
 	}
 }
 

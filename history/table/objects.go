@@ -142,9 +142,12 @@ func (s *stringIndex) flatten(row []field, prefix string, object history.Value, 
 	for name, value := range object.Entries() {
 		text, _ := name.Text()
 		path := prefix + text
-		if value.IsMap() && envelopes.opens(path, value) {
+		switch {
+		case envelopes.isSilentFailure(path, value):
+			row = s.fill(row, path+".Err", `"error"`, envelopes)
+		case value.IsMap() && envelopes.opens(path, value):
 			row = s.flatten(row, path+".", value, envelopes)
-		} else {
+		default:
 			row = s.fill(row, path, value, envelopes)
 		}
 	}

@@ -15,7 +15,8 @@ import (
 
 // checkUnassigned returns an error if an unassigned column may affect the verdict.
 func (s *sample) checkUnassigned(l *layout) error {
-	return cmp.Or(s.checkStatusOfSwaps(l), s.checkEmptiedReads(l), s.checkHiddenOutcomes(l, s.looksLikeOutcomes),
+	return cmp.Or(s.checkStatusOfSwaps(l), s.checkOKVariant(l), s.checkEmptiedReads(l),
+		s.checkHiddenOutcomes(l, s.looksLikeOutcomes),
 		s.checkHiddenOutcomes(l, func(column int, _ []string) bool { return s.mayTagResponses(l, column) }),
 		s.checkMissingKey(l), s.checkDuplicateRoles(l), s.checkHiddenOutcomes(l, s.isPartlyBlank), s.checkUnknownStatusWords(l),
 		s.checkHiddenOutcomes(l, func(column int, cells []string) bool { return s.isNumericFlag(l, column, cells) }))
