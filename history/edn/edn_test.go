@@ -2,6 +2,7 @@ package edn_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,14 @@ func TestEncodeRoundTrip(t *testing.T) {
 		require.NoError(t, edn.Encode(&text, h))
 		// Without keys, two logs merge into one. Begun keeps the reader from renumbering its entries.
 		again, err := edn.Decode(strings.NewReader(text.String()), edn.Options{Options: history.Options{Begun: true}})
+
+		// If each argument is a pair, nothing shows that it is not a key and a value.
+		isNoPair := func(op history.Op) bool { return len(slices.Collect(op.In.Value.Elements())) != 2 }
+		if err != nil && !keyed && !slices.ContainsFunc(h.Ops, isNoPair) {
+			require.ErrorContains(t, err, "pass --keyed")
+			return
+		}
+
 		require.NoError(t, err, text.String())
 		h.Notes, again.Notes = nil, nil // for example, that a recorded fault could not be injected
 		require.Equal(t, h, again, text.String())
