@@ -53,7 +53,7 @@ func (flags *historyFlags) flags(cmd *cobra.Command) {
 		"the roles of a table's columns, as `ROLE=COLUMN`, by name or by number from 1, "+
 			"such as client=who,start=t0 (default: detected)")
 	cmd.Flags().StringSliceVar(&flags.ignore, "ignore", nil,
-		"fields or columns that are irrelevant to the verdict, as `NAME,...`")
+		"fields, columns or functions of skipped events that are irrelevant to the verdict, as `NAME,...`")
 	cmd.Flags().Int64Var(&flags.unpackRatio, "unpack-ratio", formats.RatioMax,
 		"maximum ratio of a compressed file's content to its size, 1 to 1000000")
 	cmd.Flags().StringArrayVar(&flags.initial, "initial", nil, initialHelp)
