@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"syscall"
 	"testing"
 	"time"
@@ -67,6 +68,11 @@ func TestIntractableHistoryIsUnknownWithinItsLimits(t *testing.T) {
 	const residentMax = 400 << 20
 	binary, file := builtSenkei(t), filepath.Join(t.TempDir(), "queue.jsonl")
 	writeHopelessQueue(t, file)
+
+	// On Linux, a child inherits the peak memory of its parent, which earlier tests may have raised. This resets it.
+	debug.FreeOSMemory()
+	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // other systems lack the file
+
 	command := exec.CommandContext(t.Context(), binary, "check", file, "--model", "fifo-queue", "--memory", "256",
 		"--check-time", limit.String())
 	command.Env = append(command.Environ(), "GOGC=100") // as a user has it; make raises it
