@@ -6,6 +6,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
@@ -31,7 +33,7 @@ var givenCredentials = []string{
 
 // forgetGivenCredentials empties the variables in which Senkei keeps them, as a new process finds them.
 func forgetGivenCredentials(t *testing.T) {
-	for _, name := range []string{"PASSWORD", "LOGIN", "DSN", "PIN_TOKEN"} {
+	for _, name := range []string{"PASSWORD", "LOGIN", "DSN", "PIN_TOKEN", "TOKEN", "JOIN"} {
 		t.Setenv("SENKEI_SET_"+name, "")
 	}
 }
@@ -74,6 +76,102 @@ func TestNoFileHoldsACredential(t *testing.T) {
 
 	requireNoCredential(t, os.DirFS(s.store))
 	requireNoCredential(t, downloadArchive(t, s.store, local))
+}
+
+// The reference store has no flag for a credential, so its nodes fail to start. Such runs are stored too.
+func TestNoFileHoldsACredentialFromNodeFlags(t *testing.T) {
+	s := newSimulator(t)
+	forgetGivenCredentials(t)
+
+	// The nodes log the address that they refuse.
+	const join = "--node-arg=--join=http://me:zq7-url@127.0.0.1:1"
+	for i, args := range [][]string{
+		{"run", "--runtime=local", "--nodes=1", "--time=1s", "--node-arg=--password=zq7-flag"},
+		{"run", "--runtime=local", "--nodes=1", "--time=1s", "--node-arg", "--token", "--node-arg", "zq7-word"},
+		{"run", "--runtime=local", "--nodes=1", "--time=1s", join},
+		{"sim", "node", "--seeds=1", "--time=1s", join},
+		{"hunt", "--runtime=sim", "--budget=10s", "--seed=1", join},
+	} {
+		junit := filepath.Join(s.store, fmt.Sprint(i, ".xml"))
+		_, stdout, stderr := senkei(append(args, "--node-arg=--client-token-file=/x/y", "--results", s.store, "--junit", junit)...)
+		assert.NotContains(t, stdout+stderr, "zq7")
+	}
+	requireNoCredential(t, os.DirFS(s.store))
+
+	require.Contains(t, s.read(s.latest(), "test.json"), "--node-arg=--join=env:SENKEI_SET_JOIN --node-arg=--client-token-file=/x/y")
+	forgetGivenCredentials(t)
+	require.Contains(t, s.run(cli.ExitUsage, "replay", s.latest()), "set the environment variable SENKEI_SET_JOIN")
+}
+
+// leakyMaelstromNode logs its arguments, and puts them in every second reply. The other replies repeat an ID.
+const leakyMaelstromNode = `#!/bin/sh
+echo "starts with $*" >&2
+test "$2" = --password=zq7-flag || exit 1
+while read -r line; do
+	client=$(echo "$line" | sed 's/.*"src":"\([^"]*\)".*/\1/')
+	request=$(echo "$line" | sed 's/.*"msg_id":\([0-9]*\).*/\1/')
+	case "$line" in
+	*'"init"'*) body='"type":"init_ok"' ;;
+	*'"msg_id":'*[02468][,}]*) body='"type":"error","code":11,"text":"'"$*"'"' ;;
+	*) body='"type":"generate_ok","id":42' ;;
+	esac
+	echo '{"src":"n0","dest":"'"$client"'","body":{'"$body"',"in_reply_to":'"$request"'}}'
+done
+`
+
+func TestNoFileHoldsACredentialFromAMaelstromProgramsArguments(t *testing.T) {
+	s := simulator{t, t.TempDir()}
+	forgetGivenCredentials(t)
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("node", []byte(leakyMaelstromNode), 0o755))
+	test := func(want int, args string) string {
+		t.Helper()
+		command := "maelstrom test -w unique-ids --bin node --node-count 1 --time-limit 1 --rate 20 --results " + s.store
+		code, stdout, stderr := senkei(strings.Fields(command + " -- " + args)...)
+		require.Equal(t, want, code, stdout+stderr)
+		assert.NotContains(t, stdout+stderr, "zq7")
+		return stdout + stderr
+	}
+
+	const stored = "--mode=fast --password=env:SENKEI_SET_PASSWORD --token env:SENKEI_SET_TOKEN --dsn=env:SENKEI_SET_DSN"
+	output := test(cli.ExitInvalid, "--mode=fast --password=zq7-flag --token zq7-word --dsn=db://host?token=zq7-query")
+	requireNoCredential(t, os.DirFS(s.store))
+	require.Contains(t, output, " -- "+stored)
+	require.Contains(t, s.read(s.latest(), "nodes/n0.log"), "starts with --mode=fast --password=$PASSWORD --token $TOKEN")
+	require.Contains(t, s.read(s.latest(), "history.jsonl"), "--mode=fast --password=$PASSWORD")
+
+	// The stored command repeats the run, or names the value that it lacks.
+	test(cli.ExitInvalid, stored)
+	requireNoCredential(t, os.DirFS(s.store))
+	forgetGivenCredentials(t)
+	require.Contains(t, test(cli.ExitUsage, stored), "set the environment variable SENKEI_SET_PASSWORD")
+}
+
+// leakyNode answers its first event, and then fails with its arguments in its log.
+const leakyNode = `test "$2" = --password=zq7-flag || exit 1
+read -r event; echo '[]'; read -r event || exit 0
+echo "fails with $*" >&2; exit 1
+`
+
+func TestNoFileHoldsACredentialFromTheCommandOfASimulatedNode(t *testing.T) {
+	s := simulator{t, t.TempDir()}
+	forgetGivenCredentials(t)
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("node.sh", []byte(leakyNode), 0o644))
+
+	const command = "sh node.sh 'two words' --password=zq7-flag"
+	output := s.run(cli.ExitInvalid, "sim", "--node", command, "--nodes=1", "--profile=write", "--seeds=1",
+		"--junit", filepath.Join(s.store, "sim.xml"))
+	requireNoCredential(t, os.DirFS(s.store))
+	require.Contains(t, s.read(s.latest(), "failure.json"), "fails with two words --password=$PASSWORD")
+	failed := s.latest()
+	output += s.run(cli.ExitInvalid, "replay", failed)
+
+	forgetGivenCredentials(t)
+	require.Contains(t, s.run(cli.ExitUsage, "replay", failed), "set the environment variable SENKEI_SET_PASSWORD")
+	output += s.run(cli.ExitInvalid, "replay", failed, "--node", command)
+	require.NotContains(t, output, "zq7")
+	requireNoCredential(t, os.DirFS(s.store))
 }
 
 // downloadArchive returns the ZIP file that "senkei serve" offers for a run.

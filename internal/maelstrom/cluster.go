@@ -17,6 +17,7 @@ import (
 	"senkei/harness/cluster/owner"
 	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
 )
@@ -30,6 +31,8 @@ import (
 // runtime implements cluster.Runtime for Maelstrom nodes. Each test run has its own runtime.
 type runtime struct {
 	settings Settings
+	args     []string         // settings.Args, with their credentials
+	secrets  *redact.Redactor // for those credentials
 	workload workload.Workload
 	dir      harness.Dir
 	seed     uint64
@@ -44,12 +47,13 @@ func (*runtime) Offers(cluster.System) cluster.Offers { return Offers() }
 type pipeCluster struct {
 	*live.Shell
 	linkFaults
-	run     *runtime
-	network *network.Network
-	ids     []history.NodeID
-	nodes   map[history.NodeID]*node
-	tempDir owner.Dir
-	journal *os.File
+	run           *runtime
+	network       *network.Network
+	ids           []history.NodeID
+	nodes         map[history.NodeID]*node
+	tempDir       owner.Dir
+	journal       *os.File
+	maskedJournal *redact.LogWriter // writes to journal
 
 	processMu sync.Mutex
 	processes map[string]history.Process // by client name; see noteProcess
@@ -86,10 +90,10 @@ func (r *runtime) Start(
 	}
 	c := &pipeCluster{
 		run: r, ids: ids, nodes: map[history.NodeID]*node{}, tempDir: tempDir, journal: journal,
-		processes: map[string]history.Process{},
+		maskedJournal: r.secrets.NewLogWriter(journal), processes: map[string]history.Process{},
 	}
 	c.network = network.New(network.Options{
-		Nodes: ids, Latency: r.settings.Latency, Seed: r.seed, Journal: journal,
+		Nodes: ids, Latency: r.settings.Latency, Seed: r.seed, Journal: c.maskedJournal,
 		OnSend: r.hooks.OnSend, OnReceive: r.hooks.OnReceive, Fail: r.failure.set,
 	})
 	c.linkFaults = c.network
@@ -211,7 +215,7 @@ func (c *pipeCluster) Close() error {
 	}
 	errs := []error{local.KillChildren(context.Background(), children)}
 	errs = append(errs, live.SideBySide(c.ids, func(id history.NodeID) error { return c.nodes[id].close() }))
-	errs = append(errs, c.network.Close(), c.journal.Close(), c.tempDir.Remove(), c.run.failure.get())
+	errs = append(errs, c.network.Close(), c.maskedJournal.Flush(), c.journal.Close(), c.tempDir.Remove(), c.run.failure.get())
 	summary.JournalIsComplete = c.network.JournalIsComplete()
 	return errors.Join(append(errs, summary.write(c.run.dir))...)
 }

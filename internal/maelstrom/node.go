@@ -117,8 +117,8 @@ func (n *node) spawn() (*incarnation, io.Writer, error) {
 		return nil, nil, err
 	}
 	defer theirs.Close() // the process has its own copies
-	settings := n.cluster.run.settings
-	cmd := exec.Command(settings.Program, settings.Args...)
+	run := n.cluster.run
+	cmd := exec.Command(run.settings.Program, run.args...)
 	cmd.Dir = os.TempDir()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs.Stdin, theirs.Stdout, theirs.Stderr
 	process, err := local.StartChild(cmd, n.cluster.tempDir)
@@ -144,7 +144,7 @@ func (n *node) watch(i *incarnation, s child.Pipes) {
 	defer close(i.done)
 	defer i.starter.Close()
 	var readers sync.WaitGroup
-	readers.Go(func() { n.log.copyFrom(s.Stderr) })
+	readers.Go(func() { n.log.copyFrom(s.Stderr, n.cluster.run.secrets) })
 	readers.Go(func() { n.routeMessages(i, s.Stdout) })
 	status, crashed := i.child.Wait()
 	i.serving.Store(false)
@@ -191,7 +191,8 @@ func quoteLine(line []byte) string {
 
 // fail ends the run because of something that the node did.
 func (n *node) fail(format string, args ...any) {
-	n.cluster.run.failure.set(nodeFailure{n, fmt.Sprintf(format, args...)})
+	run := n.cluster.run
+	run.failure.set(nodeFailure{n, run.secrets.Text(fmt.Sprintf(format, args...))})
 }
 
 // nodeFailure is an error whose message quotes the end of a node's log. The log is read when the Error method is

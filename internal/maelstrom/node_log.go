@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/redact"
 )
 
 // logBytesMax limits the total size of the nodes' logs, and each node gets an equal share. If a log outgrows
@@ -60,20 +61,26 @@ func newNodeLog(dir harness.Dir, id history.NodeID, nodes int, onLine func(histo
 	return l
 }
 
-// copyFrom reads r to its end. It never stops early, because a node blocks when nobody reads its log.
-func (l *nodeLog) copyFrom(r io.Reader) {
-	buffer := make([]byte, logTailBytes)
-	var partial []byte // an unfinished line that onLine has not received yet
-	for {
-		n, err := r.Read(buffer)
-		l.add(buffer[:n])
-		if l.onLine != nil {
-			partial = l.showLines(append(partial, buffer[:n]...))
-		}
-		if err != nil {
-			return
-		}
+// copyFrom reads r to its end, and masks the secrets in it. It never stops early, because a node blocks when nobody reads
+// its log.
+func (l *nodeLog) copyFrom(r io.Reader, secrets *redact.Redactor) {
+	masked := secrets.NewLogWriter(&logWriter{log: l})
+	_, _ = io.Copy(masked, r) // only reading can fail, which ends the output
+	_ = masked.Flush()
+}
+
+// logWriter adds the output of one incarnation to a log. It never fails.
+type logWriter struct {
+	log     *nodeLog
+	partial []byte // an unfinished line that onLine has not received yet
+}
+
+func (w *logWriter) Write(text []byte) (int, error) {
+	w.log.add(text)
+	if w.log.onLine != nil {
+		w.partial = w.log.showLines(append(w.partial, text...))
 	}
+	return len(text), nil
 }
 
 // showLines passes each complete line of the text to l.onLine, and returns the unfinished last line. A very

@@ -10,6 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/internal/maelstrom/workload"
 	"senkei/nemesis"
@@ -36,6 +37,10 @@ func Run(
 	if err != nil {
 		return err
 	}
+	args, err := redact.ExpandArgs(s.Args)
+	if err != nil {
+		return err
+	}
 	if err := (record{Settings: s}).write(dir); err != nil {
 		return err
 	}
@@ -43,7 +48,7 @@ func Run(
 	defer cancel()
 	r := &runtime{
 		settings: s, workload: w, dir: dir, seed: t.Seed, hooks: hooks,
-		failure: &firstError{notify: cancel},
+		args: args, secrets: redact.FromArgs(args), failure: &firstError{notify: cancel},
 	}
 	err = harness.Run(ctx, t, harness.Parts{
 		Runtime: r, System: system{}, Workload: w.Workload, Schedule: schedule, Progress: hooks.Progress,

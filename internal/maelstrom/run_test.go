@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -214,7 +215,8 @@ func TestALongLogKeepsItsBeginningAndItsEnd(t *testing.T) {
 	require.NoError(t, err)
 	lines := 0
 	l := newNodeLog(dir, "n0", logBytesMax/1000, func(history.NodeID, string) { lines++ })
-	l.copyFrom(strings.NewReader("first\n" + strings.Repeat("filler\n", 100_000) + "last\n"))
+	log := strings.NewReader("first\n" + strings.Repeat("filler\n", 100_000) + "last\n")
+	l.copyFrom(iotest.HalfReader(log), nil) // in pieces, as from a pipe
 	require.NoError(t, l.close())
 	require.Equal(t, 100_002, lines)
 	text, err := os.ReadFile(filepath.Join(dir.NodeLogs(), "n0.log"))

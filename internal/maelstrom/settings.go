@@ -27,8 +27,8 @@ import (
 // Settings and record are stored in a run's maelstrom.json, so the JSON names must not change (see
 // docs/compatibility.md).
 type Settings struct {
-	Program  string           `json:"program"` // an absolute path
-	Args     []string         `json:"args,omitempty"`
+	Program  string           `json:"program"`        // an absolute path
+	Args     []string         `json:"args,omitempty"` // may have references to credentials; see [redact.ExportArgs]
 	Workload workload.Options `json:"workload"`
 	Latency  network.Latency  `json:"latency"`
 	// Availability is the share of the operations that must succeed, from 0 to 1.

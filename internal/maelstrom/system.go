@@ -71,7 +71,9 @@ func (c client) Invoke(ctx context.Context, in history.Input) (history.Output, e
 	if p, ok := live.ProcessOf(ctx); ok {
 		c.cluster.noteProcess(c.conn.Name(), p)
 	}
-	return c.cluster.run.workload.Perform(ctx, c.session, in)
+	run := c.cluster.run
+	out, err := run.workload.Perform(ctx, c.session, in)
+	return out, run.secrets.Error(err)
 }
 
 func (c client) Close() error {

@@ -92,7 +92,7 @@ func (l *processLease) failure(event []byte, problem string) machine.Failure {
 	h.mu.Lock()
 	delete(h.all, p)
 	h.mu.Unlock()
-	text := fmt.Sprintf("%s %s. The event was %s", h.name(), problem, truncate(event, quoteMax))
+	text := fmt.Sprintf("%s %s. The event was %s", h.name(), h.secrets.Text(problem), h.secrets.Text(truncate(event, quoteMax)))
 	if stderr := p.stderr.String(); stderr != "" {
 		text += "\nIt wrote to stderr:\n" + stderr
 	}

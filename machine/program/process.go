@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"senkei/internal/base/child"
+	"senkei/internal/base/redact"
 )
 
 // process is a running program with all its descendants. It belongs to one node at a time.
@@ -21,6 +22,7 @@ type process struct {
 	*child.Process
 	answers *bufio.Reader // reads Stdout
 	stderr  child.Tail
+	masked  *redact.LogWriter // writes to stderr
 	stopped sync.Once
 }
 
@@ -58,15 +60,16 @@ func (r answerReader) Read(buffer []byte) (int, error) {
 //
 // The last lines of the process's standard error are kept for failure messages. If the writer stderr is not
 // nil, it also receives all of standard error.
-func launch(ctx context.Context, command []string, stderr io.Writer) (*process, error) {
+func launch(ctx context.Context, command []string, secrets *redact.Redactor, stderr io.Writer) (*process, error) {
 	p := &process{}
 	log := io.Writer(&p.stderr)
 	if stderr != nil {
 		log = io.MultiWriter(log, stderr)
 	}
+	p.masked = secrets.NewLogWriter(log)
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), "PYTHONHASHSEED=0", "PYTHONUNBUFFERED=1")
-	started, err := child.Start(ctx, cmd, log)
+	started, err := child.Start(ctx, cmd, p.masked)
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +116,7 @@ func (p *process) stop(grace time.Duration) {
 		p.Kill()
 		<-p.Done()
 		draining.Wait()
+		_ = p.masked.Flush() // only the copy for the user can fail
 	})
 }
 

@@ -10,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"senkei/internal/base/redact"
 	"senkei/machine"
 )
 
@@ -33,7 +35,9 @@ type Host struct {
 	// at most once, long before the program times out.
 	Slow func(notice string)
 
-	command  []string
+	command  []string         // as it was given
+	expanded []string         // with the credentials to which command refers
+	secrets  *redact.Redactor // for those credentials
 	timeout  time.Duration
 	ctx      context.Context // canceled by Interrupt, which kills all processes
 	cancel   context.CancelFunc
@@ -49,17 +53,51 @@ type Host struct {
 }
 
 // New returns a Host for a command line. The line is split at white space, except inside single or
-// double quotes.
+// double quotes. The credentials in it are masked in failures, and in the program's standard error.
 func New(command string) (*Host, error) {
 	words, err := splitCommand(command)
 	if err != nil {
 		return nil, err
 	}
+	expanded, err := redact.ExpandArgs(words)
+	if err != nil {
+		return nil, err
+	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Host{
-		command: words, timeout: answerTimeout, ctx: ctx, cancel: cancel,
+		command: words, expanded: expanded, secrets: redact.FromArgs(expanded),
+		timeout: answerTimeout, ctx: ctx, cancel: cancel,
 		all: map[*process]bool{}, hangs: map[uint64]machine.Failure{},
 	}, nil
+}
+
+// ExportCredentials moves the credentials in a command line into this process's environment. It returns a line that refers
+// to them, which [New] accepts and which may be stored.
+func ExportCredentials(command string) (string, error) {
+	given, err := splitCommand(command)
+	if err != nil {
+		return "", err
+	}
+	words := slices.Clone(given)
+	if err := redact.ExportArgs(words); err != nil {
+		return "", err
+	}
+	if slices.Equal(words, given) {
+		return command, nil
+	}
+	return joinCommand(words), nil
+}
+
+// joinCommand is the inverse of splitCommand.
+func joinCommand(words []string) string {
+	quoted := slices.Clone(words)
+	for i, word := range words {
+		if word == "" || strings.ContainsAny(word, " \t\n\"'") {
+			quoted[i] = `"` + strings.ReplaceAll(word, `"`, `"'"'"`) + `"`
+		}
+	}
+	return strings.Join(quoted, " ")
 }
 
 func splitCommand(command string) ([]string, error) {
@@ -133,7 +171,7 @@ func (h *Host) acquireProcess() *process {
 		h.idle = h.idle[1:]
 		return p
 	}
-	p, err := launch(h.ctx, h.command, h.Said)
+	p, err := launch(h.ctx, h.expanded, h.secrets, h.Said)
 	if err != nil {
 		panic(machine.Failure(fmt.Sprintf("%s does not start: %v", h.name(), err)))
 	}

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
@@ -17,9 +16,8 @@ import (
 // This file handles secrets, which must never appear in Senkei's output or in the files that a run saves. A secret is a
 // value that a variable takes from the environment, or a credential that credentials.go finds.
 
-// secretPrefix marks a value that is to be read from the environment. For example, "env:PGPASSWORD" stands for
-// the value of $PGPASSWORD.
-const secretPrefix = "env:"
+// secretPrefix marks a value that is to be read from the environment.
+const secretPrefix = redact.ReferencePrefix
 
 // secretReference matches a reference to an environment variable, such as env:PGPASSWORD. A final question mark makes
 // the environment variable optional.
@@ -73,10 +71,10 @@ func (s *secrets) readEnvironment(name, reference string) (string, error) {
 	source, optional := m[1], m[2] != ""
 	value := os.Getenv(source)
 	s.sources = append(s.sources, source)
-	s.values.Insert(strings.TrimPrefix(source, exportPrefix), value)
+	s.values.Insert(strings.TrimPrefix(source, redact.ExportPrefix), value)
 	switch {
 	case value != "" || optional:
-	case strings.HasPrefix(source, exportPrefix):
+	case strings.HasPrefix(source, redact.ExportPrefix):
 		s.missing = append(s.missing, fmt.Errorf("%s is a secret, which no run stores: pass --set %[1]s=VALUE again, or "+
 			"set the environment variable %s", name, source))
 	default:
@@ -122,19 +120,10 @@ func (d *Description) AddSecrets(settings []redact.Setting) {
 	d.secrets.update()
 }
 
-// exportPrefix begins the names of the environment variables that [Description.ExportSecrets] sets.
-const exportPrefix = "SENKEI_SET_"
-
-// exportMu makes the choice of such a name atomic, for Go tests that run in parallel.
-var exportMu sync.Mutex
-
 // ExportSecrets moves the credentials among the given overrides, each NAME=VALUE, into this process's environment. It
 // rewrites those elements to NAME=env:VARIABLE. The overrides then give the same description, also to child processes,
 // and may be stored and printed.
 func (d *Description) ExportSecrets(overrides []string) error {
-	exportMu.Lock()
-	defer exportMu.Unlock()
-
 	for i, override := range overrides {
 		name, value, _ := strings.Cut(override, "=")
 		isSecret := slices.Contains(d.secrets.variables, name) || redact.IsCredential(name, value)
@@ -142,16 +131,11 @@ func (d *Description) ExportSecrets(overrides []string) error {
 			continue
 		}
 
-		// Another run of this process may still need its own value.
-		preferred := exportPrefix + strings.ToUpper(name)
-		source := preferred
-		for n := 2; os.Getenv(source) != "" && os.Getenv(source) != value; n++ {
-			source = fmt.Sprintf("%s_%d", preferred, n)
+		reference, err := redact.Export(name, value)
+		if err != nil {
+			return err
 		}
-		if err := os.Setenv(source, value); err != nil {
-			return fmt.Errorf("keep the value of %s: %w", name, err)
-		}
-		overrides[i] = name + "=" + secretPrefix + source
+		overrides[i] = name + "=" + reference
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/systems/reference"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/node/api"
 	"senkei/node/replica"
 )
@@ -30,6 +31,7 @@ var (
 	_ cluster.ReplicaView    = System{}
 	_ cluster.Membership     = System{}
 	_ cluster.LeaderTransfer = System{}
+	_ redact.Source          = System{}
 )
 
 // Name returns "node".
@@ -46,6 +48,11 @@ func (System) Ports() []cluster.Port { return []cluster.Port{{Name: clientPort},
 
 // Launch returns the command line that starts a node at the endpoint.
 func (s System) Launch(e cluster.Endpoint) cluster.Launch {
+	extra, err := redact.ExpandArgs(s.Args)
+	if err != nil {
+		return cluster.Launch{Err: err}
+	}
+
 	var peers []string
 	for _, id := range e.Nodes {
 		peers = append(peers, fmt.Sprintf("%s=%s", id, e.Peers[id][peerPort]))
@@ -55,9 +62,18 @@ func (s System) Launch(e cluster.Endpoint) cluster.Launch {
 		"--peer-listen", e.Listen[peerPort], "--client-listen", e.Listen[clientPort], "--advertise",
 		e.Peers[e.ID][clientPort],
 	}
-	binary := cluster.Process{Binary: cmp.Or(s.Path, "senkei-node"), Args: append(args, s.Args...)}
+	binary := cluster.Process{Binary: cmp.Or(s.Path, "senkei-node"), Args: append(args, extra...)}
 	return cluster.Launch{Processes: []cluster.Process{binary}, Reference: true}
 }
+
+// Secrets returns the Redactor for the credentials in s.Args, or nil if there are none.
+func (s System) Secrets() *redact.Redactor {
+	args, _ := redact.ExpandArgs(s.Args) // after an error, no node starts
+	return redact.FromArgs(args)
+}
+
+// SecretSources returns nil, because the user names no environment variables.
+func (System) SecretSources() []string { return nil }
 
 // Ready returns nil if the node answers a status request.
 func (s System) Ready(ctx context.Context, at cluster.Node) error {

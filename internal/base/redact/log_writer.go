@@ -126,6 +126,9 @@ func (w *LogWriter) Write(text []byte) (int, error) {
 
 // Flush writes the last line, if that has no end.
 func (w *LogWriter) Flush() error {
+	if len(w.pending) == 0 {
+		return nil
+	}
 	_, err := io.WriteString(w.out, w.secrets.LogLine(string(w.pending)))
 	w.pending = nil
 	return err

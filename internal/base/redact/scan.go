@@ -102,10 +102,16 @@ func ScanPath(setting, path string) []Setting {
 }
 
 // ScanArgs is like [Scan], for the words of a command. A value may follow its flag in the next word.
-func ScanArgs(args []string) (found []Setting) {
+func ScanArgs(args []string) []Setting {
+	found := append(scanWords(args), scanUnnamed(strings.Join(args, " "))...)
+	return slices.DeleteFunc(found, func(s Setting) bool { return commandSyntax.isReference(s.Value) })
+}
+
+// scanWords returns the settings that single words give, or a name and the word after it.
+func scanWords(args []string) (found []Setting) {
 	for i, arg := range args {
 		name, value, hasValue := strings.Cut(arg, "=")
-		isName := settingName.FindString(name) == name
+		isName := isSettingName(name)
 		switch {
 		case isName && hasValue && classify(name) != harmlessName:
 			found = append(found, Setting{name, value})
@@ -115,9 +121,10 @@ func ScanArgs(args []string) (found []Setting) {
 			found = append(found, Scan(arg)...)
 		}
 	}
-	found = append(found, scanUnnamed(strings.Join(args, " "))...)
-	return slices.DeleteFunc(found, func(s Setting) bool { return commandSyntax.isReference(s.Value) })
+	return found
 }
+
+func isSettingName(word string) bool { return settingName.FindString(word) == word }
 
 func scan(text string, s syntax) (found []Setting) {
 	text = identifiedBy.ReplaceAllString(text, "password")

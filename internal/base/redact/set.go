@@ -24,11 +24,15 @@ func (s Set) Add(settings ...Setting) {
 		if !IsCredential(setting.Name, setting.Value) {
 			continue
 		}
-		name := strings.ToUpper(strings.Trim(nonWord.ReplaceAllString(setting.Name, "_"), "_"))
 		for _, value := range secretsWithin(setting) {
-			s.Insert(name, value)
+			s.Insert(variableName(setting.Name), value)
 		}
 	}
+}
+
+// variableName spells the name of a setting as that of an environment variable.
+func variableName(name string) string {
+	return strings.ToUpper(strings.Trim(nonWord.ReplaceAllString(name, "_"), "_"))
 }
 
 // Insert adds a secret, with a number after its name if that is taken. A value that s already has keeps its name.

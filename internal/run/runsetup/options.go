@@ -21,6 +21,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/node"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
@@ -69,12 +70,16 @@ type Options struct {
 // available. If the nodes come from a compose file, it sets o.Runtime to Docker. For a store with a
 // description, and with --whole-program, the runtime "sim" means harness.Virtual.
 //
-// It replaces the credentials in o.Set by references to the environment. It does so in place, so that the flag which is
-// bound to o.Set no longer has them either. A command line that is to be stored must therefore be built afterwards.
+// It replaces the credentials in o.Set and o.NodeArgs by references to the environment. It does so in place, so that
+// the flags which are bound to them no longer have them either. A command line that is to be stored must therefore be
+// built afterwards.
 func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 	sys, err := o.findSystem()
 	if err != nil {
 		return sys, err
+	}
+	if err := redact.ExportArgs(o.NodeArgs); err != nil {
+		return sys, usage.Errorf("--node-arg: %w", err)
 	}
 	if sys.Description != nil {
 		if err := sys.Description.CheckSecrets(); err != nil {

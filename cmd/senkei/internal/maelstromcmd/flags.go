@@ -16,6 +16,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/maelstrom"
 	"senkei/internal/maelstrom/network"
@@ -99,13 +100,16 @@ func distributionName(d network.Distribution) string { return string(d) }
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
 // resolve validates the flags, and returns the test that they describe. The args parameter holds the command-line
-// arguments for the node program.
+// arguments for the node program. Their credentials are replaced in place by references to the environment.
 func (f *maelstromFlags) resolve(args []string) (t harness.Test, s maelstrom.Settings, err error) {
 	for i, name := range f.nemesis {
 		f.nemesis[i] = strings.TrimSpace(name) // Maelstrom allows spaces around commas
 	}
 	if err := f.validate(); err != nil {
 		return t, s, err
+	}
+	if err := redact.ExportArgs(args); err != nil {
+		return t, s, usage.Wrap(err)
 	}
 	s = maelstrom.Settings{
 		Args: args, Workload: f.options,

@@ -56,13 +56,22 @@ func (u *userNodeFlags) adaptProfile(p simulation.Profile) (simulation.Profile, 
 		return p, nil
 	}
 	if u.host == nil {
-		host, err := program.New(u.Command)
-		if err != nil {
-			return p, usage.Errorf("--node %q: %w", u.Command, err)
+		if err := u.createHost(); err != nil {
+			return p, usage.Errorf("--node: %w", err) // the command may hold a credential
 		}
-		u.host = host
 	}
 	return p.ForOwn(u.nodes), nil
+}
+
+// createHost sets u.host. It also replaces the credentials in u.Command by references, because runs store it.
+func (u *userNodeFlags) createHost() error {
+	command, err := program.ExportCredentials(u.Command)
+	if err != nil {
+		return err
+	}
+	u.Command = command
+	u.host, err = program.New(command)
+	return err
 }
 
 // AdoptCommand chooses the node program with which to replay the failure f. It uses the --node flag if that
@@ -70,8 +79,8 @@ func (u *userNodeFlags) adaptProfile(p simulation.Profile) (simulation.Profile, 
 // and f.Node.
 func (u *userNodeFlags) AdoptCommand(f *simulation.Failure) error {
 	u.Command = cmp.Or(u.Command, f.Node)
-	f.Node = u.Command
 	_, err := u.adaptProfile(simulation.Profile{})
+	f.Node = u.Command
 	return err
 }
 
