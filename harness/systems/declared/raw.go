@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"senkei/internal/base/exchange"
+	"senkei/internal/base/redact"
 )
 
 // This file writes down requests and responses for the report of a violation.
@@ -62,12 +63,9 @@ func rawResponse(a response) string {
 
 func joinBody(head, body string) string { return strings.Trim(head+"\n"+exchange.Clip(body), "\n") }
 
-// credentialWords mark the headers that are withheld even if they hold no declared secret, as a session's cookie does.
-var credentialWords = []string{"auth", "cookie", "token", "secret", "password", "api-key", "apikey"}
-
+// headerLine withholds a header that may hold a credential which nobody has declared, as a session's cookie does.
 func headerLine(name, value string) string {
-	lower := strings.ToLower(name)
-	if slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(lower, word) }) {
+	if redact.MentionsCredential(name) {
 		value = "(withheld)"
 	}
 	return "\n" + name + ": " + value

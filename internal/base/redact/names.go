@@ -88,6 +88,16 @@ func isCredentialWord(word string) bool {
 	return slices.ContainsFunc(credentialEndings, func(ending string) bool { return strings.HasSuffix(word, ending) })
 }
 
+// MentionsCredential reports whether a word for a credential occurs anywhere in text. It is much broader than
+// [IsCredential], and suits a caller that loses little by leaving text out.
+func MentionsCredential(text string) bool {
+	text = strings.ToLower(text)
+	occurs := func(word string) bool {
+		return word != "pw" && strings.Contains(text, word) // too many names have these two letters, as httpWorkers does
+	}
+	return occurs("auth") || occurs("api-key") || slices.ContainsFunc(credentialEndings, occurs)
+}
+
 // IsCredential reports whether a field, header, variable, flag or query parameter holds a credential. If the name has
 // another common meaning, as "key" has, the value must also look generated.
 func IsCredential(name, value string) bool {

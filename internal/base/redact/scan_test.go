@@ -109,3 +109,15 @@ func FuzzScannedCredentialsCanBeMasked(f *testing.F) {
 		require.Equal(t, strings.Count(text, "\n"), strings.Count(maskLog(t, New(set), text, 7), "\n"))
 	})
 }
+
+func TestAMentionOfACredentialCountsAnywhereInAText(t *testing.T) {
+	for _, text := range []string{
+		"WWW-Authenticate", "Set-Cookie", "X-Token-Ttl", "X-Secret-Id", "X-Password", "X-Api-Key", "ApiKey", "X-Jwt",
+		"requirepass x", "pwd_file", "credentials: []",
+	} {
+		require.True(t, MentionsCredential(text), text)
+	}
+	for _, text := range []string{"Idempotency-Key", "X-Key", "ETag", "httpWorkers: 4"} {
+		require.False(t, MentionsCredential(text), text)
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/scaffold/gosource"
 )
@@ -143,7 +144,8 @@ func readExamples(root string, names []string) (texts []string) {
 }
 
 var (
-	secretWord = regexp.MustCompile(`(?i)pass|pwd|secret|token|credential|auth|key|\bpw\b|salt`)
+	// ambiguousWord matches the words that often name something other than a secret.
+	ambiguousWord = regexp.MustCompile(`(?i)key|salt|\bpw\b`)
 	// secretShape matches a PEM block, a password in a URL, and a long random text.
 	secretShape = regexp.MustCompile(`-----BEGIN|:[^\s:@/"']+@|[A-Za-z0-9+/]{32}`)
 	// harmlessWord matches a field whose value is empty, and the store's description of itself.
@@ -152,7 +154,8 @@ var (
 
 // mayHoldSecret reports whether a configuration file may hold a key or a password. In doubt, it does.
 func mayHoldSecret(text string) bool {
-	return secretShape.MatchString(text) || secretWord.MatchString(harmlessWord.ReplaceAllString(text, ""))
+	words := harmlessWord.ReplaceAllString(text, "")
+	return secretShape.MatchString(text) || redact.MentionsCredential(words) || ambiguousWord.MatchString(words)
 }
 
 // lines returns the file's entry under "files" as lines of YAML, or nil if it has no text.
