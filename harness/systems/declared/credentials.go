@@ -35,7 +35,7 @@ type credentialFinder struct {
 
 var (
 	// actionPlaceholder matches the word that stands for an action. No syntax gives a meaning to its private-use characters.
-	actionPlaceholder = regexp.MustCompile("\ue000(\\d+)\ue001")
+	actionPlaceholder = regexp.MustCompile("\ue000\\d+\ue001")
 	controlAction     = regexp.MustCompile(`^\{\{-?\s*(if|else|end|range|with)\b`)
 	folderAction      = regexp.MustCompile(`^\{\{-?\s*\.Folder\s*-?\}\}$`)
 	// namedFile matches a word that may be the path of a file, and the name of the setting in front of it.
@@ -51,7 +51,6 @@ func (d *Description) findCredentials(body, baseBody ast.Node, vars, defaults va
 
 	f.isKnown = true
 	f.walk("", baseBody)
-	d.secrets.update()
 }
 
 // findCredentialsInComments adds the credentials that the text of a description has only in its comments. Most words
@@ -113,23 +112,28 @@ func (f *credentialFinder) hideActions(text string) string {
 	})
 }
 
+// actionOf returns the action that a placeholder replaces, or "" if the description itself has these characters.
+func (f *credentialFinder) actionOf(placeholder string) string {
+	i, _ := strconv.Atoi(strings.Trim(placeholder, "\ue000\ue001"))
+	if i >= len(f.actions) {
+		return ""
+	}
+	return f.actions[i]
+}
+
 // add adds the credentials among settings whose values may have placeholders.
 func (f *credentialFinder) add(settings []redact.Setting) {
 	for _, setting := range settings {
 		literals := actionPlaceholder.Split(setting.Value, -1)
-		for _, m := range actionPlaceholder.FindAllStringSubmatch(setting.Value, -1) {
-			i, _ := strconv.Atoi(m[1])
-			if i >= len(f.actions) {
-				continue // the description itself has these characters
-			}
-
-			for _, use := range variableUse.FindAllStringSubmatch(f.actions[i], -1) {
+		for _, placeholder := range actionPlaceholder.FindAllString(setting.Value, -1) {
+			action := f.actionOf(placeholder)
+			for _, use := range variableUse.FindAllStringSubmatch(action, -1) {
 				f.secrets.addFromVariable(use[1], redact.Setting{Name: setting.Name, Value: f.vars[use[1]]})
 				if written := f.defaults[use[1]]; !strings.HasPrefix(written, secretPrefix) { // the run quotes it, even if unused
 					f.secrets.values.Add(redact.Setting{Name: setting.Name, Value: written})
 				}
 			}
-			for _, operand := range stringOperand.FindAllString(f.actions[i], -1) {
+			for _, operand := range stringOperand.FindAllString(action, -1) {
 				text, _ := strconv.Unquote(operand)
 				_, password, _ := strings.Cut(text, ":") // as in {{base64 "user:password"}}
 				literals = append(literals, text, password)
@@ -151,11 +155,8 @@ func (f *credentialFinder) searchFiles(text string) {
 		return
 	}
 	text = actionPlaceholder.ReplaceAllStringFunc(text, func(placeholder string) string {
-		i, _ := strconv.Atoi(strings.Trim(placeholder, "\ue000\ue001"))
-		if i < len(f.actions) {
-			if use := variableUse.FindStringSubmatch(f.actions[i]); use != nil {
-				return f.vars[use[1]]
-			}
+		if use := variableUse.FindStringSubmatch(f.actionOf(placeholder)); use != nil {
+			return f.vars[use[1]]
 		}
 		return placeholder
 	})

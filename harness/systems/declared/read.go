@@ -75,6 +75,7 @@ func (d *Description) read(text []byte, name string, set map[string]string) (*De
 		err = d.validate()
 	}
 	if err != nil {
+		d.secrets.update()
 		return nil, fmt.Errorf("%s%w", name, d.redactError(formatWithPosition(err)))
 	}
 

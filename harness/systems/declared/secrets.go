@@ -57,7 +57,6 @@ func (s *secrets) resolve(vars variables) error {
 			s.addFromVariable(name, setting)
 		}
 	}
-	s.update()
 	return nil
 }
 
@@ -91,7 +90,7 @@ func (s *secrets) addFromVariable(name string, setting redact.Setting) {
 	}
 }
 
-// update makes the Redactor mask the present values.
+// update makes the Redactor mask the present values. While a description is read, there is no Redactor yet.
 func (s *secrets) update() {
 	s.Redactor = redact.New(s.values, s.public...).WithLogPatterns(s.logPatterns)
 }
