@@ -27,8 +27,20 @@ func (r *Redactor) WithLogPatterns(patterns []*regexp.Regexp) *Redactor {
 		return nil
 	}
 	copied := *r
-	copied.logPatterns = patterns
+	copied.logPatterns = nil
+	for _, pattern := range patterns {
+		copied.logPatterns = append(copied.logPatterns, logPattern{
+			Regexp: pattern, stored: r.Text(pattern.String()), spellsMask: strings.Contains(pattern.String(), `\$`),
+		})
+	}
 	return &copied
+}
+
+// logPattern is a user's pattern for the lines of a log.
+type logPattern struct {
+	*regexp.Regexp
+	stored     string // the masked expression, which the run stores; a later check has only that form
+	spellsMask bool   // as a pattern does that was copied from a report
 }
 
 // LogLine masks one line of a log, which has no line break.
@@ -41,16 +53,12 @@ func (r *Redactor) LogLine(line string) string {
 	var matched strings.Builder
 	isChanged := false
 	for _, pattern := range r.logPatterns {
-		// A pattern that was copied from a report spells the mask.
-		spellsMask := strings.Contains(pattern.String(), `\$`)
-		matches := matchesPlain(pattern, line) || spellsMask && matchesPlain(pattern, masked)
-
-		// The run stores the pattern masked, and a later check has only that form.
-		stored := r.Text(pattern.String())
+		matchesMasked := matchesPlain(pattern.Regexp, masked)
+		matches := matchesPlain(pattern.Regexp, line) || pattern.spellsMask && matchesMasked
 		if matches {
-			matched.WriteString(" " + strconv.Quote(stored))
+			matched.WriteString(" " + strconv.Quote(pattern.stored))
 		}
-		isChanged = isChanged || matches != matchesPlain(pattern, masked) || matches && stored != pattern.String()
+		isChanged = isChanged || matches != matchesMasked || matches && pattern.stored != pattern.String()
 	}
 
 	if !isChanged {

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -30,7 +29,7 @@ type Redactor struct {
 	forms  []form
 	starts bytePairs // of all forms
 
-	logPatterns []*regexp.Regexp // see WithLogPatterns
+	logPatterns []logPattern // see WithLogPatterns
 }
 
 // New returns a Redactor for the given secrets. The map holds each secret's value under its name. For
