@@ -18,35 +18,62 @@ import (
 type form struct {
 	characters [][]string // the possible spellings of each character
 	mask       string
-	starts     *bytePairs
 	needsLabel bool // it is masked only where [isLabelled] holds
 }
 
-// bytePairs is the set of the first two bytes, in lower case, with which a form can be spelled. It rules out nearly every
-// offset of a text, and so makes the search fast enough for logs and data.
-type bytePairs [256][256 / 8]byte
+// formIndex finds the forms that can be spelled with two given bytes at their start. It rules out nearly every offset of a
+// text, and nearly every form at the others, and so makes the search fast enough for logs and data.
+type formIndex struct {
+	hasPair [256][256 / 8]byte  // a bit for each pair of bytes that is in byPair, in any case
+	byPair  map[[2]byte][]*form // by the pair in lower case; each list is in the order of insertion
+}
 
-func (p *bytePairs) add(characters [][]string) {
-	insert := func(first, second byte) { p[lower(first)][lower(second)/8] |= 1 << (lower(second) % 8) }
-	for _, spelling := range characters[0] {
+func (x *formIndex) add(f *form) {
+	for _, spelling := range f.characters[0] {
 		switch {
 		case len(spelling) > 1:
-			insert(spelling[0], spelling[1])
-		case len(characters) > 1:
-			for _, next := range characters[1] {
-				insert(spelling[0], next[0])
+			x.insert(spelling[0], spelling[1], f)
+		case len(f.characters) > 1:
+			for _, next := range f.characters[1] {
+				x.insert(spelling[0], next[0], f)
 			}
 		default:
 			for second := range 256 {
-				insert(spelling[0], byte(second))
+				x.insert(spelling[0], byte(second), f)
 			}
 		}
 	}
 }
 
-// mayBegin reports whether text may begin with a form, or is too short to tell.
-func (p *bytePairs) mayBegin(text string) bool {
-	return len(text) < 2 || p[lower(text[0])][lower(text[1])/8]&(1<<(lower(text[1])%8)) != 0
+func (x *formIndex) insert(first, second byte, f *form) {
+	pair := [2]byte{lower(first), lower(second)}
+	if !slices.Contains(x.byPair[pair], f) {
+		x.byPair[pair] = append(x.byPair[pair], f)
+	}
+
+	for _, a := range [...]byte{lower(first), upper(first)} {
+		for _, b := range [...]byte{lower(second), upper(second)} {
+			x.hasPair[a][b/8] |= 1 << (b % 8)
+		}
+	}
+}
+
+// skip returns the first offset, from i on, at which a form may begin in text. It never skips the last byte.
+func (x *formIndex) skip(text string, i int) int {
+	for i+1 < len(text) && x.hasPair[text[i]][text[i+1]/8]&(1<<(text[i+1]%8)) == 0 {
+		i++
+	}
+	return i
+}
+
+// candidates returns the forms with which text, which is not empty, may begin. If text is a single byte, it omits the
+// forms that are longer.
+func (x *formIndex) candidates(text string) []*form {
+	pair := [2]byte{lower(text[0])} // a form of one byte is listed under every second byte
+	if len(text) > 1 {
+		pair[1] = lower(text[1])
+	}
+	return x.byPair[pair]
 }
 
 // minLine is the length from which one line of a longer secret, such as a private key, counts as a secret by itself.
@@ -144,8 +171,8 @@ func escapes(character string) []string {
 // match returns the length of the longest spelling of the characters with which text starts, or 0 if there is none. A
 // spelling that an ellipsis cuts short counts too. unfinished reports whether text ends within a spelling.
 func match(text string, characters [][]string) (length int, unfinished bool) {
-	ends := []int{0} // where the spellings of the characters so far can end
-	var next []int
+	ends := append(make([]int, 0, 4), 0) // where the spellings of the characters so far can end
+	next := make([]int, 0, 4)
 	for i := 0; i < len(characters) && len(ends) > 0; i++ {
 		for _, start := range ends {
 			for _, spelling := range characters[i] {
@@ -181,6 +208,13 @@ func commonPrefix(a, b string) int {
 func lower(b byte) byte {
 	if 'A' <= b && b <= 'Z' {
 		return b + 'a' - 'A'
+	}
+	return b
+}
+
+func upper(b byte) byte {
+	if 'a' <= b && b <= 'z' {
+		return b - 'a' + 'A'
 	}
 	return b
 }

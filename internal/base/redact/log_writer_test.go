@@ -1,7 +1,10 @@
 package redact
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,14 +66,24 @@ func TestAPatternFromAReportMatchesItsMaskedLine(t *testing.T) {
 }
 
 func BenchmarkLogWriter(b *testing.B) {
-	for name, line := range map[string]string{
+	sixteen := Set{}
+	for i := range 16 {
+		sum := sha256.Sum256([]byte{byte(i)})
+		sixteen.Insert("TOKEN", base64.RawURLEncoding.EncodeToString(sum[:15]))
+	}
+	sets := map[string]Set{"none": nil, "one": {"PASSWORD": "made-up-pass-1"}, "ordinary": {"PASSWORD": "1"}, "sixteen": sixteen}
+	lines := map[string]string{
 		"plain":   "2027/01/08 12:15:31 n1 applied entry 1234 of term 11 in 1.5ms\n",
 		"escaped": `{"level":"info","msg":"applied \"entry\" 1234, 15% full...","node":"n1"}` + "\n",
-	} {
-		for _, secret := range []string{"made-up-pass-1", "1"} {
-			b.Run(name+"/"+secret, func(b *testing.B) {
-				block := []byte(strings.Repeat(line, 500))
-				w := New(Set{"PASSWORD": secret}).NewLogWriter(io.Discard)
+		"leaking": "2027/01/08 12:15:31 n1 accepted made-up-pass-1 and " + sixteen["TOKEN"] + "\n",
+	}
+	patterns := []*regexp.Regexp{regexp.MustCompile(`cluster \w+ has split`), regexp.MustCompile(`checksum mismatch in entry \d+`)}
+
+	for _, line := range slices.Sorted(maps.Keys(lines)) {
+		for _, set := range slices.Sorted(maps.Keys(sets)) {
+			b.Run(line+"/"+set, func(b *testing.B) {
+				block := []byte(strings.Repeat(lines[line], 500))
+				w := New(sets[set]).WithLogPatterns(patterns).NewLogWriter(io.Discard)
 				b.SetBytes(int64(len(block)))
 				for b.Loop() {
 					_, _ = w.Write(block)

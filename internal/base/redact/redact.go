@@ -26,8 +26,8 @@ const MinFragment = 4
 // hexadecimal. It even finds the parts that an ellipsis has left of a secret, such as "hunt..." for "hunter2". But it
 // masks an ordinary secret, such as "1", only where that is labelled as a credential; see isOrdinary.
 type Redactor struct {
-	forms  []form
-	starts bytePairs // of all forms
+	forms []*form
+	index formIndex // of all forms
 
 	logPatterns []logPattern // see WithLogPatterns
 }
@@ -37,7 +37,7 @@ type Redactor struct {
 //
 // public lists the names that the run shows in any case, such as that of the store. A secret within one is ordinary.
 func New(secrets Set, public ...string) *Redactor {
-	r := &Redactor{}
+	r := &Redactor{index: formIndex{byPair: map[[2]byte][]*form{}}}
 	spellings := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		secret := strings.TrimSpace(secrets[name])
@@ -50,16 +50,14 @@ func New(secrets Set, public ...string) *Redactor {
 			texts = encodings(secrets[name])
 		}
 		for _, text := range texts {
-			f := form{mask: "$" + name, needsLabel: needsLabel}
+			f := &form{mask: "$" + name, needsLabel: needsLabel}
 			for _, character := range strings.Split(text, "") {
 				if spellings[character] == nil {
 					spellings[character] = escapes(character)
 				}
 				f.characters = append(f.characters, spellings[character])
 			}
-			f.starts = new(bytePairs)
-			f.starts.add(f.characters)
-			r.starts.add(f.characters)
+			r.index.add(f)
 			r.forms = append(r.forms, f)
 		}
 	}
@@ -128,12 +126,19 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 func (r *Redactor) find(text string, moreFollows bool) (matches []occurrence, end int) {
 	hasEllipsis := strings.Contains(text, "…")
 	for i := 0; i < len(text); {
-		afterEllipsis := hasEllipsis && (strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… "))
-		if !afterEllipsis && !r.starts.mayBegin(text[i:]) {
-			i++
-			continue
+		if !hasEllipsis {
+			i = r.index.skip(text, i)
 		}
-		length, mask, unfinished := r.secretAtStart(text[:i], text[i:], afterEllipsis)
+
+		// The index knows only the first two bytes of a form. An ellipsis may have replaced those, and the second may be
+		// yet to come.
+		forms := r.index.candidates(text[i:])
+		afterEllipsis := hasEllipsis && (strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… "))
+		if afterEllipsis || moreFollows && i == len(text)-1 {
+			forms = r.forms
+		}
+
+		length, mask, unfinished := secretAtStart(forms, text[:i], text[i:], afterEllipsis)
 		if unfinished && moreFollows {
 			return matches, i
 		}
@@ -145,17 +150,16 @@ func (r *Redactor) find(text string, moreFollows bool) (matches []occurrence, en
 	return matches, len(text)
 }
 
-// secretAtStart returns the length and the mask of the longest secret with which text starts, or 0 if there is none.
-// before is the text in front of it. If headless is set, the beginning of the secret may be missing. unfinished reports
-// whether text ends within what may be a secret.
-func (r *Redactor) secretAtStart(before, text string, headless bool) (length int, mask string, unfinished bool) {
-	for i := range r.forms {
-		f := &r.forms[i]
+// secretAtStart returns the length and the mask of the longest of the forms with which text starts, or 0 if there is
+// none. before is the text in front of it. If headless is set, the beginning of the secret may be missing. unfinished
+// reports whether text ends within what may be a secret.
+func secretAtStart(forms []*form, before, text string, headless bool) (length int, mask string, unfinished bool) {
+	for _, f := range forms {
 		lastStart := 0
 		switch {
 		case headless && !f.needsLabel:
 			lastStart = max(0, len(f.characters)-MinFragment)
-		case !f.starts.mayBegin(text), f.needsLabel && !mayFollowLabel(before):
+		case f.needsLabel && !mayFollowLabel(before):
 			continue
 		}
 
