@@ -56,6 +56,8 @@ const (
 	maxDatagramBytes = 1 << 16
 	// udpAnswerTime is how long a session that awaits an answer has priority over those that got theirs.
 	udpAnswerTime = 10 * time.Second
+	// udpProbesMax limits the search for a closed socket, during which no datagram passes.
+	udpProbesMax = 64
 )
 
 var errNoUDPRoute = errors.New("a client sent UDP, which reaches containers only if Docker or Podman runs as root " +
@@ -140,9 +142,19 @@ func (u *udpProxy) sessionOf(client netip.AddrPort) (*net.UDPConn, error) {
 	return session.conn, nil
 }
 
-// evictIfFull makes room for one more session. A client may open a socket for each request, and nothing shows its
-// closing. A session that receives a stream is in use, so it is neither counted nor evicted. u.mu must be held.
+// evictIfFull makes room for one more session. u.mu must be held.
+//
+// A client may open a socket for each request, so the session of a closed socket goes first. Among the others, a session
+// that receives a stream is in use, so it is neither counted nor evicted.
 func (u *udpProxy) evictIfFull() {
+	if len(u.sessions) < openfiles.UDPSessionsMax() {
+		return
+	}
+	if client, found := u.findClosedClient(); found {
+		u.evict(client)
+		return
+	}
+
 	now := time.Now()
 	for len(u.sessions) >= openfiles.UDPSessionsMax() {
 		client, count := u.findIdlest(now)
@@ -150,13 +162,36 @@ func (u *udpProxy) evictIfFull() {
 			return
 		}
 
-		session := u.sessions[client]
-		if awaitsAnswer := session.neededUntil.After(now); awaitsAnswer {
+		if awaitsAnswer := u.sessions[client].neededUntil.After(now); awaitsAnswer {
 			openfiles.NoteDropped()
 		}
-		_ = session.conn.Close()
-		delete(u.sessions, client)
+		u.evict(client)
 	}
+}
+
+// evict closes a client's session. u.mu must be held.
+func (u *udpProxy) evict(client netip.AddrPort) {
+	_ = u.sessions[client].conn.Close()
+	delete(u.sessions, client)
+}
+
+// findClosedClient searches a random sample of the sessions for a client that has closed its socket. No datagram shows
+// that. But all clients run on this machine, so the address of a closed socket can be bound again. u.mu must be held.
+func (u *udpProxy) findClosedClient() (client netip.AddrPort, found bool) {
+	probes := 0
+	for client := range u.sessions {
+		probe, err := listenUDP(client)
+		if err == nil {
+			_ = probe.Close()
+			return client, true
+		}
+
+		probes++
+		if probes == udpProbesMax {
+			break
+		}
+	}
+	return netip.AddrPort{}, false
 }
 
 // findIdlest counts the sessions that are not busy, and returns the client of the one that is least needed. u.mu must be

@@ -62,6 +62,27 @@ func startUDPProxy(t *testing.T, u *udpProxy) (server udpSocket, front netip.Add
 	return server, netip.MustParseAddrPort(reserved[0].String())
 }
 
+// addOpenClients gives u count more clients, which share one session. Their sockets stay open until the test ends.
+func addOpenClients(t *testing.T, u *udpProxy, count int, session *udpSession) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for range count {
+		u.sessions[newUDPSocket(t).address()] = session
+	}
+}
+
+// sendFromClosedSocket plays a client that opens a socket for one request. It returns the request's session.
+func sendFromClosedSocket(t *testing.T, u *udpProxy) *udpSession {
+	client := newUDPSocket(t)
+	_, err := u.sessionOf(client.address())
+	require.NoError(t, err)
+	require.NoError(t, client.conn.Close())
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.sessions[client.address()]
+}
+
 func TestEachUDPClientGetsItsOwnAnswers(t *testing.T) {
 	server, front := startUDPProxy(t, &udpProxy{bridge: udpTestHost})
 	a, b := newUDPSocket(t), newUDPSocket(t)
@@ -111,11 +132,7 @@ func TestAUDPSessionThatAwaitsAnAnswerIsEvictedLast(t *testing.T) {
 	session := server.expect("slow")
 
 	answered := &udpSession{conn: newUDPSocket(t).conn}
-	u.mu.Lock()
-	for port := range uint16(openfiles.UDPSessionsMax() - 1) {
-		u.sessions[netip.AddrPortFrom(udpTestHost, port)] = answered
-	}
-	u.mu.Unlock()
+	addOpenClients(t, u, openfiles.UDPSessionsMax()-1, answered)
 
 	_, err := u.sessionOf(newUDPSocket(t).address())
 	require.NoError(t, err)
@@ -138,11 +155,7 @@ func TestAUDPSessionThatReceivesAStreamIsNotEvicted(t *testing.T) {
 	}
 
 	waiting := &udpSession{conn: newUDPSocket(t).conn, neededUntil: time.Now().Add(time.Hour)}
-	u.mu.Lock()
-	for port := range uint16(openfiles.UDPSessionsMax()) {
-		u.sessions[netip.AddrPortFrom(udpTestHost, port)] = waiting
-	}
-	u.mu.Unlock()
+	addOpenClients(t, u, openfiles.UDPSessionsMax(), waiting)
 
 	countDropped := openfiles.WatchDropped()
 	_, err := u.sessionOf(newUDPSocket(t).address())
@@ -151,6 +164,36 @@ func TestAUDPSessionThatReceivesAStreamIsNotEvicted(t *testing.T) {
 
 	server.send("more", session)
 	subscriber.expect("more")
+}
+
+func TestAnOpenUDPSocketOutlastsClosedOnes(t *testing.T) {
+	u := &udpProxy{bridge: udpTestHost}
+	server, front := startUDPProxy(t, u)
+	subscriber := newUDPSocket(t)
+	subscriber.send("watch", front)
+	session := server.expect("watch")
+	server.send("watching", session)
+	subscriber.expect("watching")
+
+	countDropped := openfiles.WatchDropped()
+	for range 2 * openfiles.UDPSessionsMax() {
+		sendFromClosedSocket(t, u)
+	}
+	require.Zero(t, countDropped())
+
+	server.send("event", session)
+	subscriber.expect("event")
+}
+
+func TestStreamsToClosedUDPSocketsStayWithinTheLimit(t *testing.T) {
+	u := &udpProxy{bridge: udpTestHost}
+	startUDPProxy(t, u)
+	for range 2 * openfiles.UDPSessionsMax() {
+		session := sendFromClosedSocket(t, u)
+		session.answers.Note(time.Now().Add(-time.Second))
+		session.answers.Note(time.Now())
+	}
+	require.Equal(t, openfiles.UDPSessionsMax(), len(u.sessions))
 }
 
 func TestUDPWithoutTheBridgeIsARuntimeFailure(t *testing.T) {
