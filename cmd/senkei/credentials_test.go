@@ -103,6 +103,30 @@ func TestNoFileHoldsACredentialFromNodeFlags(t *testing.T) {
 	require.Contains(t, s.run(cli.ExitUsage, "replay", s.latest()), "set the environment variable SENKEI_SET_JOIN")
 }
 
+func TestNoFileHoldsACredentialFromTheArgumentsOfAMatrixOrACampaign(t *testing.T) {
+	store, err := filepath.Abs(leakyStore)
+	require.NoError(t, err)
+	s, file := newSimulator(t), filepath.Join(t.TempDir(), "runs.yaml")
+	t.Setenv("LEAKY_TOKEN", "zq7-variable")
+	forgetGivenCredentials(t)
+
+	schedule := filepath.Join(t.TempDir(), "kill.yaml")
+	require.NoError(t, os.WriteFile(schedule, []byte("- {at: 1s, for: 100ms, targets: all, fault: kill}"), 0o644))
+	arguments := append([]string{"--set=mode=strings", "--rate=50", "--schedule=" + schedule}, givenCredentials...)
+	runs := fmt.Sprintf(`{systems: [%q], runtimes: [local], time: 2s, arguments: ["%s"]}`, store, strings.Join(arguments, `", "`))
+
+	for text, command := range map[string][]string{runs: {"matrix"}, "{name: runs, runs: " + runs + "}": {"campaign", "run"}} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+		results := filepath.Join(s.store, command[0])
+		code, stdout, stderr := senkei(append(command, file, "--results", results, "--junit", results+".xml")...)
+		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
+		require.NotContains(t, stdout+stderr, "zq7")
+	}
+
+	requireNoCredential(t, os.DirFS(s.store))
+	require.Contains(t, s.read(s.store, "campaign/campaign.yaml"), "--set=mode=strings")
+}
+
 // leakyMaelstromNode logs its arguments, and puts them in every second reply. The other replies repeat an ID.
 const leakyMaelstromNode = `#!/bin/sh
 echo "starts with $*" >&2

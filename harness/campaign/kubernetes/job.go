@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"senkei/harness/campaign"
+	"senkei/internal/base/redact"
 )
 
 // This file translates a campaign into a Kubernetes Job, and back.
@@ -60,6 +62,9 @@ func NewJob(c campaign.Campaign, numbers campaign.Numbers, o Options) (*batchv1.
 	}
 	name, n := campaign.JobName(c), int32(len(numbers))
 	labels := map[string]string{"app.kubernetes.io/name": "senkei", "app.kubernetes.io/instance": name}
+	pod := podSpec(text, numbers, o, labels)
+	pod.Containers[0].Env = append(pod.Containers[0].Env, exportedCredentials(c)...)
+
 	return &batchv1.Job{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels},
@@ -73,10 +78,24 @@ func NewJob(c campaign.Campaign, numbers campaign.Numbers, o Options) (*batchv1.
 			TTLSecondsAfterFinished: new(int32(finishedJobSeconds)),
 			Template: corev1.PodTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{Labels: labels},
-				Spec:       podSpec(text, numbers, o, labels),
+				Spec:       pod,
 			},
 		},
 	}, nil
+}
+
+// exportedCredentials returns the variables into which Senkei has moved the credentials of the campaign's file. The user's
+// own variables stay on this machine.
+func exportedCredentials(c campaign.Campaign) (variables []corev1.EnvVar) {
+	if c.Runs == nil {
+		return nil
+	}
+	for _, name := range redact.ReferencedVariables(c.Runs.Arguments) {
+		if value := os.Getenv(name); value != "" && strings.HasPrefix(name, redact.ExportPrefix) {
+			variables = append(variables, corev1.EnvVar{Name: name, Value: escapeVariable(value)})
+		}
+	}
+	return variables
 }
 
 // failurePolicy returns the rules by which Kubernetes decides whether to retry a failed pod. If no rule

@@ -363,6 +363,17 @@ func TestDollarSignsReachThePodsAndComeBack(t *testing.T) {
 	require.Equal(t, text, parsed)
 }
 
+func TestPodsGetOnlyTheCredentialsOfTheCampaignsFile(t *testing.T) {
+	t.Setenv("SENKEI_SET_PASSWORD", "pa$s")
+	t.Setenv("MY_TOKEN", "mine")
+	c := campaign.Campaign{Name: "live", Runs: &campaign.Runs{}}
+	c.Runs.Arguments = []string{"--set=password=env:SENKEI_SET_PASSWORD", "--set", "token=env:MY_TOKEN"}
+
+	job, err := NewJob(c, campaign.Numbers{1}, Options{})
+	require.NoError(t, err)
+	require.Equal(t, []corev1.EnvVar{{Name: "SENKEI_SET_PASSWORD", Value: "pa$$s"}}, job.Spec.Template.Spec.Containers[0].Env[1:])
+}
+
 func TestBadPodLogAffectsOnlyItsShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFakeCluster(t, 6)

@@ -98,6 +98,20 @@ func ExpandArgs(args []string) ([]string, error) {
 	return expanded, nil
 }
 
+// trailingReference matches a reference at the end of an argument, as in --set=password=env:PGPASSWORD.
+var trailingReference = regexp.MustCompile(`(?:^|=)` + ReferencePrefix + `(\w+)\??$`)
+
+// ReferencedVariables returns the names of the environment variables to which arguments of Senkei refer, sorted.
+func ReferencedVariables(args []string) (names []string) {
+	for _, arg := range args {
+		if m := trailingReference.FindStringSubmatch(arg); m != nil {
+			names = append(names, m[1])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // FromArgs returns a Redactor for the credentials in a program's arguments, which must be expanded.
 func FromArgs(args []string) *Redactor {
 	secrets := Set{}

@@ -17,7 +17,7 @@ import (
 )
 
 // ReadCampaign reads a campaign file, resolves the files that it refers to, and checks its names. So a mistake costs no
-// shard. Any error is a usage error.
+// shard. It replaces the credentials in the arguments by references. Any error is a usage error.
 func ReadCampaign(path string) (campaign.Campaign, error) {
 	c, err := usage.ReadFile(path, "a campaign in YAML", campaign.Read)
 	if err != nil {
@@ -27,6 +27,9 @@ func ReadCampaign(path string) (campaign.Campaign, error) {
 	c, err = Resolve(c, filepath.Dir(path))
 	if err == nil {
 		err = errors.Join(c.Validate(), checkNames(c))
+	}
+	if err == nil && c.Runs != nil {
+		err = exportCredentials(c.Runs.Matrix)
 	}
 	if err != nil {
 		return c, usage.Errorf("%s: %w", path, err)

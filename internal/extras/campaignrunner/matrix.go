@@ -18,7 +18,8 @@ import (
 	"senkei/node/bugs"
 )
 
-// ReadMatrix reads the matrix file, if one is given, and overrides its fields with those that are set in given.
+// ReadMatrix reads the matrix file, if one is given, and overrides its fields with those that are set in given. It
+// replaces the credentials in the arguments by references.
 func ReadMatrix(given matrix.Matrix, file ...string) (matrix.Matrix, error) {
 	m := matrix.Matrix{Name: "matrix"}
 	if len(file) > 0 {
@@ -42,7 +43,7 @@ func ReadMatrix(given matrix.Matrix, file ...string) (matrix.Matrix, error) {
 		}
 	}
 
-	if err := m.Validate(); err != nil {
+	if err := cmp.Or(m.Validate(), exportCredentials(m)); err != nil {
 		return m, usage.Wrap(err)
 	}
 	return m, nil
@@ -101,7 +102,7 @@ func MatrixOptions(m matrix.Matrix) (matrix.Options, error) {
 		}
 	}
 	return matrix.Options{
-		Inputs: fingerprint.OfRun,
+		Inputs: fingerprint.OfCell,
 		Execute: func(ctx context.Context, args []string, store string) matrix.Outcome {
 			return Execute(ctx, append([]string{"run", "--json", "--discard", "--results=" + store}, args...))
 		},

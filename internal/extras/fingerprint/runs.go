@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -16,6 +18,7 @@ import (
 	"senkei/harness/matrix"
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/gocmd"
+	"senkei/internal/base/redact"
 	"senkei/internal/harness/compose/composefile"
 	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/binaries"
@@ -59,6 +62,19 @@ func OfRun(ctx context.Context, args []string) string {
 		default: // a schedule, or the path in --binary=NAME=PATH
 			inputs.AddScript(word)
 		}
+	}
+	return inputs.Sum()
+}
+
+// OfCell is [OfRun] for a run whose verdict may be reused. It also covers the secrets to which args refer, so that a
+// corrected password leads to a new run.
+func OfCell(ctx context.Context, args []string) string {
+	var inputs Set
+	inputs.AddValue("run", OfRun(ctx, args))
+	for _, name := range redact.ReferencedVariables(args) {
+		// A fingerprint is stored, so a whole digest would let its readers confirm a guess of the secret.
+		digest := sha256.Sum256([]byte(os.Getenv(name)))
+		inputs.AddValue(name, hex.EncodeToString(digest[:1]))
 	}
 	return inputs.Sum()
 }
@@ -200,7 +216,7 @@ func OfShard(ctx context.Context, c campaign.Campaign, s campaign.Shard) string 
 		}
 		seen[cell] = true
 		args := c.Runs.Args(cell)
-		inputs.AddValue(strings.Join(args, " "), OfRun(ctx, args))
+		inputs.AddValue(strings.Join(args, " "), OfCell(ctx, args))
 	}
 	if s.Simulation != nil && s.Simulation.System != "" {
 		addSystem(ctx, &inputs, s.Simulation.System, false)

@@ -31,3 +31,13 @@ objects: {register: {read: {http: GET /, answers: [{status: 200, is: ok, value: 
 		before = after
 	}
 }
+
+func TestAChangedSecretChangesTheFingerprintOfACell(t *testing.T) {
+	args := []string{"--runtime=local", "--set=password=env:STORE_PASSWORD"}
+	t.Setenv("STORE_PASSWORD", "wrong")
+	before := OfCell(t.Context(), args)
+	require.Equal(t, before, OfCell(t.Context(), args))
+
+	t.Setenv("STORE_PASSWORD", "right")
+	require.NotEqual(t, before, OfCell(t.Context(), args))
+}

@@ -90,9 +90,13 @@ func servePlayer(cmd *cobra.Command, address, bug string, saved *play.Saved, pag
 
 // playUserNode implements "senkei play --node".
 func playUserNode(cmd *cobra.Command, address, command string, saved *play.Saved) error {
+	command, err := program.ExportCredentials(command) // a saved session has the command
+	if err != nil {
+		return usage.Errorf("--node: %w", err)
+	}
 	host, err := program.New(command)
 	if err != nil {
-		return usage.Errorf("--node %q: %w", command, err)
+		return usage.Errorf("--node: %w", err)
 	}
 	defer host.Close()
 	defer context.AfterFunc(cmd.Context(), host.Interrupt)() // kill the program on Ctrl-C, in case it hangs
