@@ -115,6 +115,29 @@ func TestANullResponseIsASuccessWhereNoneIsSpelledOtherwise(t *testing.T) {
 	require.Equal(t, history.OK, f.History.Ops[0].Outcome)
 }
 
+func TestAnEmptyResponseIsASuccessOfAFunctionThatNeverAnswersOk(t *testing.T) {
+	for _, success := range []string{`null`, `{"Err":null}`, `{"Err":0}`, `{"Err":false}`} {
+		f, err := loadRows(t, "result=result.Ok", `"op":"get","result":{"Ok":null}`, `"op":"put","value":1,"result":`+success,
+			`"op":"get","result":{"Ok":1}`)
+		require.NoError(t, err, success)
+		require.Equal(t, history.OK, f.History.Ops[1].Outcome, success)
+	}
+}
+
+func TestAnEmptyErrIsASuccessIfItAlsoStandsBesideOk(t *testing.T) {
+	f, err := loadRows(t, "result=result.Ok", `"op":"get","result":{"Err":null}`, `"op":"put","value":1,"result":{"Err":null}`,
+		`"op":"get","result":{"Ok":1,"Err":null}`)
+	require.NoError(t, err)
+	require.Equal(t, history.OK, f.History.Ops[0].Outcome)
+	require.Equal(t, history.OK, f.History.Ops[1].Outcome)
+}
+
+func TestAFieldOkBesideAnEmptyResultIsAFlag(t *testing.T) {
+	f, err := loadRows(t, "", `"op":"put","value":1,"result":{"ok":1}`, `"op":"get","result":{"ok":1,"value":null}`)
+	require.NoError(t, err)
+	require.Equal(t, history.Absent, f.History.Ops[1].Out.Value)
+}
+
 func TestAnObjectThatIsAValueStaysWhole(t *testing.T) {
 	f, err := loadRows(t, "",
 		`"op":"transfer","value":{"from":"a","to":"b","amount":1},"result":{"ok":true}`, `"op":"read","result":{"a":4,"b":6}`)

@@ -31,6 +31,8 @@ type envelopes struct {
 
 	valueShapes   map[string]bool // the [shapeOf] each object that is the value of some row
 	isResultNamed bool            // --columns names the result
+
+	variant *okVariant // nil unless --columns takes the result from a field Ok
 }
 
 // envelope describes the objects in one field that is opened.
@@ -38,9 +40,6 @@ type envelope struct {
 	fields     map[string]bool // their known fields, folded
 	hasValue   bool            // --columns names one of those fields as the value or the result
 	isObserved bool            // some row holds an envelope here, whatever --columns says
-
-	hasOKVariant bool // --columns takes the result from their field Ok; see [envelopes.isSilentFailure]
-	hasEmptyOK   bool // one of them is {"Ok":null}
 }
 
 // findEnvelopes returns the envelopes of a table.
@@ -56,7 +55,7 @@ func findEnvelopes(rows []jsonObject, o Options) *envelopes {
 		for column := range strings.SplitSeq(columns, "+") {
 			e.addNamed(foldPath(column), r)
 			if response, _, hasOK := strings.Cut(foldPath(column)+".", ".ok."); hasOK && r == roleResult {
-				e.open(response).hasOKVariant = true
+				e.variant = findOKVariant(rows, response, o)
 			}
 		}
 	}
@@ -141,11 +140,6 @@ func (e *envelope) add(object history.Value) {
 	for name := range object.Entries() {
 		text, _ := name.Text()
 		e.fields[foldName(text)] = true
-	}
-
-	if e.hasOKVariant && !e.hasEmptyOK {
-		name, payload, isVariant := variantOf(object)
-		e.hasEmptyOK = isVariant && name == "ok" && payload == history.Absent
 	}
 }
 

@@ -195,7 +195,7 @@ func (f *rowFinder) selectRows() (string, error) {
 	for _, path := range all {
 		var c stringIndex
 		first := f.lists[path][:1]
-		c.flatten(nil, "", first[0].value, findEnvelopes(first, f.options))
+		c.flatten(nil, first[0].value, findEnvelopes(first, f.options))
 		if h := (sample{names: c.list, columns: f.options.Columns}); h.isHeader(c.list) {
 			found = append(found, path)
 		}

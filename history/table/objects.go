@@ -36,7 +36,7 @@ func DecodeObjects(r io.Reader, o Options) (history.History, error) {
 		if err := envelopes.checkResponses("", object.value, object.line); err != nil {
 			return history.History{}, err
 		}
-		fields[i] = c.flatten(make([]field, 0, len(c.list)), "", object.value, envelopes)
+		fields[i] = c.flatten(make([]field, 0, len(c.list)), object.value, envelopes)
 	}
 	h := sample{names: c.list, columns: o.Columns, functions: o.Functions, ignore: o.Ignore}
 	var later *sampler
@@ -111,7 +111,7 @@ func BeginsObjects(text string) bool {
 // {"op":"read","in":{"key":"x"}} gives op and in.key.
 func columnsOf(first jsonObject, envelopes *envelopes) (ordered stringIndex) {
 	var all stringIndex
-	all.flatten(nil, "", first.value, envelopes)
+	all.flatten(nil, first.value, envelopes)
 	var walk func(under string, text json.RawMessage)
 	walk = func(under string, text json.RawMessage) {
 		d := json.NewDecoder(bytes.NewReader(text))
@@ -136,21 +136,25 @@ func columnsOf(first jsonObject, envelopes *envelopes) (ordered stringIndex) {
 // flatten converts a JSON object to a table row, with one cell for each of the object's fields. It stores the
 // cells in row, which it grows as needed and returns. s maps column names to positions in the row, and
 // flatten adds any new names to s.
-//
-// prefix is put in front of each column name. It is empty except in recursive calls.
-func (s *stringIndex) flatten(row []field, prefix string, object history.Value, envelopes *envelopes) []field {
-	for name, value := range object.Entries() {
-		text, _ := name.Text()
-		path := prefix + text
-		switch {
-		case envelopes.isSilentFailure(path, value):
-			row = s.fill(row, path+".Err", `"error"`, envelopes)
-		case value.IsMap() && envelopes.opens(path, value):
-			row = s.flatten(row, path+".", value, envelopes)
-		default:
-			row = s.fill(row, path, value, envelopes)
+func (s *stringIndex) flatten(row []field, object history.Value, envelopes *envelopes) []field {
+	hasFailed := envelopes.variant != nil && envelopes.variant.isSilentFailure(object)
+
+	var walk func(prefix string, object history.Value)
+	walk = func(prefix string, object history.Value) {
+		for name, value := range object.Entries() {
+			text, _ := name.Text()
+			path := prefix + text
+			switch {
+			case hasFailed && envelopes.fold(path) == envelopes.variant.path:
+				row = s.fill(row, path+".Err", `"error"`, envelopes)
+			case value.IsMap() && envelopes.opens(path, value):
+				walk(path+".", value)
+			default:
+				row = s.fill(row, path, value, envelopes)
+			}
 		}
 	}
+	walk("", object)
 	return row
 }
 

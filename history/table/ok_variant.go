@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,8 +15,13 @@ import (
 // nowhere else.
 func (s *sample) checkOKVariant(l *layout) error {
 	column := l.column[roleStatus]
-	isNestedOK := strings.HasSuffix(foldPath(cellAt(s.names, column)), ".ok")
+	response, isNestedOK := strings.CutSuffix(foldPath(cellAt(s.names, column)), ".ok")
 	if !isNestedOK || s.isUserAssigned(roleStatus) || s.isUserAssigned(roleResult) {
+		return nil
+	}
+
+	// The response has another field for the result, even if no read has found a value.
+	if strings.HasPrefix(foldPath(cellAt(s.names, l.column[roleResult])), response+".") {
 		return nil
 	}
 
@@ -30,22 +36,82 @@ func (s *sample) checkOKVariant(l *layout) error {
 		columnsFlag(s.names, roleResult, column), columnsFlag(s.names, roleStatus, column))
 }
 
-// isSilentFailure reports whether --columns takes the result from the field Ok of the response at path, and this response
-// is a failure that no error text shows. It must not pass for a success without a result.
-func (e *envelopes) isSilentFailure(path string, response history.Value) bool {
-	union := e.byPath[e.fold(path)]
-	if union == nil || !union.hasOKVariant {
+// okVariant describes the responses of a table whose result --columns takes from their field Ok.
+type okVariant struct {
+	path      string                  // of the responses, in the form of [foldPath]
+	functions map[string]history.Func // see [Options]
+
+	answersOK  map[history.Func]bool // the functions of the responses whose only field is Ok
+	hasEmptyOK bool                  // one of those is {"Ok":null}
+}
+
+func findOKVariant(rows []jsonObject, path string, o Options) *okVariant {
+	v := &okVariant{path: path, functions: o.Functions, answersOK: map[history.Func]bool{}}
+	for _, row := range rows {
+		response, _ := fieldAt(row.value, path)
+		if name, payload, isVariant := variantOf(response); isVariant && name == "ok" {
+			v.answersOK[v.functionIn(row.value)] = true
+			v.hasEmptyOK = v.hasEmptyOK || payload == history.Absent
+		}
+	}
+	return v
+}
+
+// isSilentFailure reports whether the response of a row is a failure that no error text shows. It must not pass for a
+// success without a result.
+//
+// But null and {"Err":null} are also how many programs acknowledge a write. So they are failures only of a function whose
+// successes are spelled otherwise.
+func (v *okVariant) isSilentFailure(row history.Value) bool {
+	response, hasResponse := fieldAt(row, v.path)
+	if !hasResponse {
 		return false
 	}
-
-	// Unless some row spells an empty success otherwise, null may be one.
 	if response == history.Absent {
-		return union.hasEmptyOK
+		return v.hasEmptyOK && v.answersOK[v.functionIn(row)]
 	}
 
 	name, payload, isVariant := variantOf(response)
-	_, isText := payload.Text()
-	return isVariant && name == "err" && !isText
+	if _, isText := payload.Text(); !isVariant || name != "err" || isText {
+		return false
+	}
+	isEmpty := payload == history.Absent || payload == "0" || payload == "false"
+	return !isEmpty || v.answersOK[v.functionIn(row)]
+}
+
+// functionIn returns the function that a field of object names, at any depth, or "". The columns have no roles yet.
+func (v *okVariant) functionIn(object history.Value) history.Func {
+	s := sample{functions: v.functions}
+	var nested history.Func
+	for name, value := range object.Entries() {
+		field, _ := name.Text()
+		text, isText := value.Text()
+		if !isText {
+			text = string(value) // a function may have a number
+		}
+
+		if value.IsMap() {
+			nested = cmp.Or(nested, v.functionIn(value))
+		} else if slices.Contains(commonNames[roleFunction], foldName(field)) && s.function(text) != "" {
+			return s.function(text)
+		}
+	}
+	return nested
+}
+
+// fieldAt returns the field of object at a path in the form of [foldPath].
+func fieldAt(object history.Value, path string) (field history.Value, found bool) {
+	for name, value := range object.Entries() {
+		text, _ := name.Text()
+		folded := foldPath(text)
+		if folded == path {
+			return value, true
+		}
+		if rest, isInside := strings.CutPrefix(path, folded+"."); isInside && value.IsMap() {
+			return fieldAt(value, rest)
+		}
+	}
+	return history.Absent, false
 }
 
 // variantOf returns the folded name and the value of an object's field, and whether it is the only one.
