@@ -47,13 +47,12 @@ func (*runtime) Offers(cluster.System) cluster.Offers { return Offers() }
 type pipeCluster struct {
 	*live.Shell
 	linkFaults
-	run           *runtime
-	network       *network.Network
-	ids           []history.NodeID
-	nodes         map[history.NodeID]*node
-	tempDir       owner.Dir
-	journal       *os.File
-	maskedJournal *redact.LogWriter // writes to journal
+	run     *runtime
+	network *network.Network
+	ids     []history.NodeID
+	nodes   map[history.NodeID]*node
+	tempDir owner.Dir
+	journal *os.File
 
 	processMu sync.Mutex
 	processes map[string]history.Process // by client name; see noteProcess
@@ -90,10 +89,10 @@ func (r *runtime) Start(
 	}
 	c := &pipeCluster{
 		run: r, ids: ids, nodes: map[history.NodeID]*node{}, tempDir: tempDir, journal: journal,
-		maskedJournal: r.secrets.NewLogWriter(journal), processes: map[string]history.Process{},
+		processes: map[string]history.Process{},
 	}
 	c.network = network.New(network.Options{
-		Nodes: ids, Latency: r.settings.Latency, Seed: r.seed, Journal: c.maskedJournal,
+		Nodes: ids, Latency: r.settings.Latency, Seed: r.seed, Journal: journal, Secrets: r.secrets,
 		OnSend: r.hooks.OnSend, OnReceive: r.hooks.OnReceive, Fail: r.failure.set,
 	})
 	c.linkFaults = c.network
@@ -215,7 +214,7 @@ func (c *pipeCluster) Close() error {
 	}
 	errs := []error{local.KillChildren(context.Background(), children)}
 	errs = append(errs, live.SideBySide(c.ids, func(id history.NodeID) error { return c.nodes[id].close() }))
-	errs = append(errs, c.network.Close(), c.maskedJournal.Flush(), c.journal.Close(), c.tempDir.Remove(), c.run.failure.get())
+	errs = append(errs, c.network.Close(), c.journal.Close(), c.tempDir.Remove(), c.run.failure.get())
 	summary.JournalIsComplete = c.network.JournalIsComplete()
 	return errors.Join(append(errs, summary.write(c.run.dir))...)
 }

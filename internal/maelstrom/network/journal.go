@@ -8,6 +8,8 @@ import (
 	"io"
 	"strconv"
 	"time"
+
+	"senkei/internal/base/redact"
 )
 
 // JournalBytesMax bounds the size of the journal, which is the run's record of each message and whether it arrived.
@@ -34,13 +36,14 @@ const entryStart = `{"sent":`
 type journal struct {
 	out       *bufio.Writer // nil if there is no journal
 	bytesLeft int           // negative once a line did not fit
+	secrets   *redact.Redactor
 }
 
-func newJournal(w io.Writer) journal {
+func newJournal(w io.Writer, secrets *redact.Redactor) journal {
 	if w == nil {
 		return journal{}
 	}
-	return journal{out: bufio.NewWriterSize(w, 256<<10), bytesLeft: JournalBytesMax}
+	return journal{out: bufio.NewWriterSize(w, 256<<10), bytesLeft: JournalBytesMax, secrets: secrets}
 }
 
 // add writes the journal line for packet p. The argument lost says why the packet was lost, or is "" if it
@@ -62,7 +65,7 @@ func (j *journal) add(p *packet, now time.Duration, lost string) {
 	}
 	line = append(append(line, `,"from":"`...), p.sender...)
 	line = append(append(line, `","to":"`...), p.Dest...)
-	line = append(append(line, `","body":`...), p.Body...)
+	line = append(append(line, `","body":`...), j.secrets.JSON(p.Body)...)
 	line = append(line, "}\n"...)
 	j.bytesLeft -= len(line)
 	if j.bytesLeft >= 0 {

@@ -18,6 +18,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/internal/maelstrom/service"
 )
@@ -29,6 +30,8 @@ type Options struct {
 	Seed    uint64
 	// Journal receives a line for each message, up to JournalBytesMax; see ReadJournal. It may be nil.
 	Journal io.Writer
+	// Secrets are masked in the bodies that the journal records. It may be nil.
+	Secrets *redact.Redactor
 	// OnSend, if not nil, is called when a message is sent. OnReceive, if not nil, is called when a message is
 	// delivered. Neither may call methods of the Network.
 	OnSend, OnReceive func(protocol.Message)
@@ -79,7 +82,7 @@ func New(o Options) *Network {
 		services: service.All(rand.New(rand.NewPCG(o.Seed, 5))),
 		clients:  map[string]*Client{},
 		links:    map[cluster.Link]linkFaults{},
-		journal:  newJournal(o.Journal),
+		journal:  newJournal(o.Journal, o.Secrets),
 	}
 	for _, id := range o.Nodes {
 		n.inboxes[string(id)] = nil

@@ -15,6 +15,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/maelstrom/protocol"
 )
 
@@ -237,6 +238,19 @@ func TestAFloodEndsTheRun(t *testing.T) {
 			require.LessOrEqual(t, f.bytesHeld, 1<<20, name)
 		})
 	}
+}
+
+func TestAMessageWithASecretNumberCanBeReadFromTheJournal(t *testing.T) {
+	var journal bytes.Buffer
+	withNetwork(t, Options{Journal: &journal, Secrets: redact.New(redact.Set{"TOKEN": "3"})}, func(t *testing.T, f *fixture) {
+		f.say("n0", "n1", protocol.Fields{"type": "gossip", "token": 3})
+	})
+
+	var bodies []string
+	all := func(time.Duration, []byte) bool { return true }
+	require.NoError(t, ReadJournal(&journal, all, func(e Entry) { bodies = append(bodies, string(e.Body)) }))
+	require.Len(t, bodies, 1)
+	require.JSONEq(t, `{"type":"gossip","token":"$TOKEN"}`, bodies[0])
 }
 
 func TestTheJournalIsBounded(t *testing.T) {
