@@ -99,7 +99,7 @@ func TestAResponseWithoutTheNamedFieldOkIsNoSuccess(t *testing.T) {
 	for _, failure := range []string{`{"Err":"timeout"}`, `{"Err":{"NotLeader":2}}`, `{"Err":null}`, `{"Err":0}`, `null`} {
 		for columns, hit := range map[string]string{"result=result.Ok": "1", "result=result.Ok.Value": `{"Value":1}`} {
 			f, err := loadRows(t, columns, `"op":"put","value":1,"result":{"Ok":null}`, `"op":"get","result":{"Ok":`+hit+`}`,
-				`"op":"put","value":2,"result":`+failure, `"op":"get","result":`+failure)
+				`"op":"put","value":2,"result":`+failure, `"op":"get","result":`+failure, `"op":"get","result":{"Ok":null}`)
 			require.NoError(t, err, failure)
 			require.Equal(t, history.OK, f.History.Ops[0].Outcome, failure)
 			require.Equal(t, history.Value("1"), f.History.Ops[1].Out.Value, failure)
@@ -113,6 +113,11 @@ func TestANullResponseIsASuccessWhereNoneIsSpelledOtherwise(t *testing.T) {
 	f, err := loadRows(t, "result=result.ok", `"op":"put","value":1,"result":null`, `"op":"get","result":{"ok":1}`)
 	require.NoError(t, err)
 	require.Equal(t, history.OK, f.History.Ops[0].Outcome)
+
+	f, err = loadRows(t, "result=result.ok",
+		`"op":"put","value":1,"result":{"ok":null}`, `"op":"get","result":{"ok":1}`, `"op":"get","result":null`)
+	require.NoError(t, err)
+	require.Equal(t, history.OK, f.History.Ops[2].Outcome, "this miss shows a lost write")
 }
 
 func TestAnEmptyResponseIsASuccessOfAFunctionThatNeverAnswersOk(t *testing.T) {

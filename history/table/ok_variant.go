@@ -41,17 +41,20 @@ type okVariant struct {
 	path      string                  // of the responses, in the form of [foldPath]
 	functions map[string]history.Func // see [Options]
 
-	answersOK  map[history.Func]bool // the functions of the responses whose only field is Ok
-	hasEmptyOK bool                  // one of those is {"Ok":null}
+	answersOK      map[history.Func]bool // the functions of the responses whose only field is Ok
+	answersEmptyOK map[history.Func]bool // those of {"Ok":null}
 }
 
 func findOKVariant(rows []jsonObject, path string, o Options) *okVariant {
-	v := &okVariant{path: path, functions: o.Functions, answersOK: map[history.Func]bool{}}
+	v := &okVariant{
+		path: path, functions: o.Functions, answersOK: map[history.Func]bool{}, answersEmptyOK: map[history.Func]bool{},
+	}
 	for _, row := range rows {
 		response, _ := fieldAt(row.value, path)
 		if name, payload, isVariant := variantOf(response); isVariant && name == "ok" {
-			v.answersOK[v.functionIn(row.value)] = true
-			v.hasEmptyOK = v.hasEmptyOK || payload == history.Absent
+			f := v.functionIn(row.value)
+			v.answersOK[f] = true
+			v.answersEmptyOK[f] = v.answersEmptyOK[f] || payload == history.Absent
 		}
 	}
 	return v
@@ -60,15 +63,15 @@ func findOKVariant(rows []jsonObject, path string, o Options) *okVariant {
 // isSilentFailure reports whether the response of a row is a failure that no error text shows. It must not pass for a
 // success without a result.
 //
-// But null and {"Err":null} are also how many programs acknowledge a write. So they are failures only of a function whose
-// successes are spelled otherwise.
+// But null and {"Err":null} are also how many programs acknowledge a write, or report a miss. So they are failures only of a
+// function that spells such a success otherwise.
 func (v *okVariant) isSilentFailure(row history.Value) bool {
 	response, hasResponse := fieldAt(row, v.path)
 	if !hasResponse {
 		return false
 	}
 	if response == history.Absent {
-		return v.hasEmptyOK && v.answersOK[v.functionIn(row)]
+		return v.answersEmptyOK[v.functionIn(row)]
 	}
 
 	name, payload, isVariant := variantOf(response)
