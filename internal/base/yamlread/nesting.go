@@ -25,6 +25,8 @@ type collection struct {
 	fields   int // so far
 	keyBytes int // of its latest key
 	isBraces bool
+
+	awaitsColon bool // its latest field began with a question mark, and has had no colon
 }
 
 // nesting follows the structure of a text through its tokens.
@@ -55,7 +57,7 @@ func checkTokens(tokens token.Tokens, limits Limits) error {
 			return exceeds(TooComplex, t, "it has more than %d tags and documents: remove some", marksMax)
 		}
 
-		if omitsValue(t) || n.endsBareKey(t) {
+		if omitsValue(t) || n.endsBareKey(t) || t.Type == token.MappingKeyType {
 			moves += len(tokens) - i
 		}
 		if moves > movesMax {
@@ -104,16 +106,22 @@ func (n *nesting) advance(t *token.Token) error {
 		n.hasColon = false
 	case token.TagType, token.AnchorType, token.AliasType:
 		n.prefixes++
-	case token.SequenceEntryType, token.MappingKeyType:
+	case token.SequenceEntryType:
 		n.beginEntry(t.Position.Column)
+	case token.MappingKeyType: // as in "? key", which needs no colon
+		if c := n.beginEntry(t.Position.Column); n.brackets == 0 {
+			c.fields++
+			c.awaitsColon = true
+		}
 	case token.MappingValueType:
 		key := keyBefore(t)
 		c := n.beginEntry(key.Position.Column)
 		c.keyBytes = len(key.Value)
 		n.hasColon = true
-		if n.brackets == 0 {
+		if n.brackets == 0 && !c.awaitsColon {
 			c.fields++
 		}
+		c.awaitsColon = false
 	}
 
 	if len(n.open) > 0 && n.open[len(n.open)-1].fields > n.limits.Fields {

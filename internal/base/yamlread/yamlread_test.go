@@ -36,6 +36,8 @@ func TestACostlyTextIsRefused(t *testing.T) {
 		"fields":                {lines(3000, "a%[1]d: 1"), Limits{}, TooManyFields},
 		"fields with lists":     {lines(3000, "a%[1]d:\n- 1"), Limits{}, TooManyFields},
 		"fields in braces":      {"{" + lines(2001, "a%[1]d: [1],") + "}", Limits{}, TooManyFields},
+		"keys after marks":      {lines(3000, "? a%[1]d"), Limits{}, TooManyFields},
+		"marks, then fields":    {"? a\n" + lines(3000, "a%[1]d: 1"), Limits{}, TooManyFields},
 		"keys in braces":        {"{a, b, # c\n d}", Limits{Fields: 2}, TooManyFields},
 		"an anchor":             {"a: &b 1", Limits{Plain: true}, NotPlain},
 		"aliases of aliases":    {"a-1: &a-1 x\n" + lines(30, "a%[1]d: &a%[1]d [*a%[2]d, *a%[2]d]"), Limits{}, TooComplex},
@@ -79,6 +81,7 @@ func TestAnOrdinaryTextIsRead(t *testing.T) {
 		strings.Repeat("k", 500) + ": 1",
 		lines(10_000, "- a: 1\n  b:\n  - {c: [1, 2]}"),
 		"{" + lines(2000, "a%[1]d: {b: 1, c: 2}, # d") + "}",
+		lines(2000, "? a%[1]d\n: 1"),
 		"[" + lines(5000, "{a: 1, b: 2}, c: 3,") + "]",
 		"a: |\n" + lines(1000, "  - - [[[ *a"),
 	} {
