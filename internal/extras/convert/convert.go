@@ -55,6 +55,12 @@ func Read(ctx context.Context, req Request) (Encoder, error) {
 		return nil, err
 	}
 	defer in.Close()
+
+	// No format records that its source was cut off, so the copy would pass for a whole history.
+	if in.Account.IsTruncated() {
+		return nil, usage.Errorf("%s: the compressed history lacks its end; convert a whole copy, "+
+			"or unpack this one to convert only its beginning", req.Path)
+	}
 	req.OnNotes(in.Notes)
 
 	// Transactions without times cannot be written as operations, which would give them an order in real time.

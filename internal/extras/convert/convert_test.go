@@ -1,6 +1,8 @@
 package convert
 
 import (
+	"bytes"
+	"compress/gzip"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -46,4 +48,23 @@ func TestAFormatForTransactionsRefusesOtherOperations(t *testing.T) {
 	require.NoError(t, CheckFormat("plume"))
 	_, err := convertOne(t, "write", "plume", nil)
 	require.ErrorContains(t, err, "holds only transactions")
+}
+
+func TestACompressedHistoryWithoutItsEndIsRefused(t *testing.T) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	fmt.Fprintln(w, `{"process":0,"type":"invoke","f":"write","key":"x","value":1,"time":1}`)
+	fmt.Fprintln(w, `{"process":0,"type":"ok","f":"write","key":"x","value":1,"time":2}`)
+	read := func() error {
+		path := filepath.Join(t.TempDir(), "history.jsonl.gz")
+		require.NoError(t, os.WriteFile(path, packed.Bytes(), 0o644))
+		_, err := Read(t.Context(), Request{Path: path, To: "jsonl", OnNotes: func([]string) {}})
+		return err
+	}
+
+	require.NoError(t, w.Flush())
+	require.ErrorContains(t, read(), "lacks its end")
+
+	require.NoError(t, w.Close())
+	require.NoError(t, read())
 }
