@@ -47,18 +47,20 @@ func (s *Server) checkAcknowledged(from raft.ID, m transport.Memory) error {
 	status := s.status.Load()
 	reason := fmt.Sprintf("it had acknowledged entry %d in term %d, and its log ends with %d in term %d",
 		m.Acknowledged, m.Term, status.LastIndex, status.Term)
-	return s.stopForDataLoss(from, reason)
+	return s.stopForDataLoss(from, reason, dataLossRemedy)
 }
+
+// dataLossRemedy is the advice for a member of a working cluster that has lost data.
+const dataLossRemedy = "Either bring the disk back, or remove the server from the cluster and add a new one, " +
+	"with a new --id and a new --data. Never put a backup in its place"
 
 // stopForDataLoss tells the event loop to stop, and returns the error with which to refuse the witness. It records the
 // loss on the disk, because there may be no witness after a restart.
-func (s *Server) stopForDataLoss(witness raft.ID, reason string) error {
+func (s *Server) stopForDataLoss(witness raft.ID, reason, remedy string) error {
 	loss := fmt.Errorf("server %q reports that this server has lost Raft state: %s. "+
-		"So %s must not vote or serve, and no server will start on this directory again. "+
-		"Either bring the disk back, or remove the server from the cluster and add a new one, "+
-		"with a new --id and a new --data. Never put a backup in its place. "+
+		"So %s must not vote or serve, and no server will start on this directory again. %s. "+
 		`If no majority is left, or %[1]q is from an earlier cluster, see "Data directories" in senkei help api`,
-		witness, reason, s.cfg.Replica.ID)
+		witness, reason, s.cfg.Replica.ID, remedy)
 	if !s.dataLossErr.CompareAndSwap(nil, &loss) {
 		return loss
 	}

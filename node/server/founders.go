@@ -49,13 +49,25 @@ func (s *Server) withhold(send replica.Send) bool {
 		return false
 	}
 
-	if !slices.Equal(missing, s.reportedMissing) {
+	// If --peers contradicts the founders, it may not name the missing ones. checkFounders has the advice for that.
+	if !s.refusesClients.Load() && !slices.Equal(missing, s.reportedMissing) {
 		s.reportedMissing = missing
 		s.log.Warn("serves nothing until every node in --peers has joined in founding the cluster: start the missing ones; "+
 			"if they already have a cluster, restore their --peers (with Compose, the earlier number of nodes), "+
-			"and add this node with --join and a new directory", "missing", missing)
+			"and add this node with --join and a new directory. If they all run, read why they are refused. "+
+			foundingRemedy(s.cfg.Replica.ID), "missing", missing)
 	}
 	return true
+}
+
+// foundingRemedy returns the advice for a founder that has seen no election, and so has cast no vote and stored no entry.
+//
+// Such a founder cannot repair a botched first start by itself, for example by taking a corrected Config.Bootstrap. The
+// other founders may have counted it in, and have elected a leader since. Nor does it help to delete only its directory,
+// if they remember that. But if no founder has seen an election, there is no cluster, and they can all begin again.
+func foundingRemedy(own raft.ID) string {
+	return fmt.Sprintf("The directory of %s holds no data. If the cluster has never served, and every node says that of "+
+		"its own directory, stop them all, delete their directories, and start them with the same, correct --peers", own)
 }
 
 // checkSoleMember returns an error if this server is its cluster's only member, and Config.Bootstrap names a server that
@@ -141,13 +153,13 @@ func otherMembersError(named raft.Configuration, status *replica.Status) error {
 
 // otherMembersRemedy returns the advice for a server whose members contradict Config.Bootstrap.
 func otherMembersRemedy(status *replica.Status) string {
-	restore := fmt.Sprintf("The data is intact: restore --peers (with Compose: senkei compose --nodes %d, then docker compose up -d), "+
-		"and then change the members with --join and DELETE /members", len(status.Configuration.Servers))
+	const beginEmpty = ". To begin an empty cluster instead, give all nodes new directories (with Compose, see senkei compose --help)"
 
 	// Such a directory may be left over from an earlier edit, so its founders need not be the ones with the data.
 	if !hasSeenElection(status) {
-		restore = "This node has stored no data yet: restore the --peers with which the cluster last served"
+		return foundingRemedy(status.ID) + ". If it has served, restore the --peers with which it last did" + beginEmpty
 	}
 
-	return restore + ". To begin an empty cluster instead, give all nodes new directories (with Compose, see senkei compose --help)"
+	return fmt.Sprintf("The data is intact: restore --peers (with Compose: senkei compose --nodes %d, then docker compose up -d), "+
+		"and then change the members with --join and DELETE /members", len(status.Configuration.Servers)) + beginEmpty
 }

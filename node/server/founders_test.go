@@ -137,8 +137,69 @@ func TestOnlyAServerWithDataNamesTheSizeToRestore(t *testing.T) {
 			m.halt(m.names...)
 		}
 		m.requireRefusal("n1", "senkei compose --nodes 1")
-		m.requireRefusal("n2", "has stored no data")
+		m.requireRefusal("n2", "n2 holds no data")
 		require.NotContains(t, m.log.String(), "senkei compose --nodes 3")
+	})
+}
+
+// foundAfresh checks that every server advises deleting all directories, and that the cluster then serves.
+func (m *machines) foundAfresh() {
+	m.t.Helper()
+	require.Empty(m.t, m.leaders())
+	said := m.log.String()
+	for _, id := range m.names {
+		if err := m.servers[id].stop(); err != nil {
+			said += err.Error()
+		}
+	}
+	for _, id := range m.names {
+		require.Contains(m.t, said, "The directory of "+string(id)+" holds no data. If the cluster has never served")
+	}
+	require.NotContains(m.t, said, "which one has your data")
+
+	clear(m.servers)
+	m.boot(m.names...)
+	require.Nil(m.t, m.leader().put("x"))
+}
+
+func TestAMistypedFounderGetsAdviceThatWorks(t *testing.T) {
+	runMachines(t, 3, func(t *testing.T, m *machines) {
+		m.boot("n1", "n2")
+		m.names = firstNames(4)
+		m.boot("n3")
+		m.halt("n3")
+		before := m.log.String()
+
+		m.names = firstNames(3)
+		m.boot("n3")
+		require.NotRegexp(t, "missing=.*n4", strings.TrimPrefix(m.log.String(), before))
+		m.foundAfresh()
+	})
+}
+
+func TestAWipeDuringTheFoundingGetsAdviceThatWorks(t *testing.T) {
+	runMachines(t, 3, func(t *testing.T, m *machines) {
+		m.boot("n1", "n2")
+		m.halt("n1", "n2")
+		delete(m.servers, "n2")
+
+		// n3 meets the new disk of n2, and n1 remembers the old one.
+		m.boot("n2", "n3")
+		m.boot("n1")
+		m.foundAfresh()
+	})
+}
+
+func TestAServerThatHasSeenAnElectionNeverClaimsToHoldNoData(t *testing.T) {
+	runMachines(t, 3, func(t *testing.T, m *machines) {
+		m.boot(m.names...)
+		m.halt("n2")
+		delete(m.servers, "n2")
+		before := m.log.String()
+
+		m.boot("n2")
+		require.ErrorContains(t, m.servers["n2"].stop(), "remove the server from the cluster")
+		require.NotRegexp(t, "n[13] holds no data", strings.TrimPrefix(m.log.String(), before))
 	})
 }
 

@@ -79,7 +79,7 @@ func (s *Server) meet(from raft.ID, hello transport.Memory) error {
 	case admit:
 		return s.cfg.Disks.adopt(own, theirs)
 	case stopAsWiped:
-		return s.stopForDataLoss(from, "it had another disk before")
+		return s.stopForDataLoss(from, "it had another disk before", m.wipeRemedy())
 	default:
 		return m.refusal(rule)
 	}

@@ -53,14 +53,9 @@ type rule struct {
 	applies func(meeting) bool
 	action  action
 	// reason explains a refusal to the operator. It is a format, whose arguments are the names of the peer and of
-	// this server, and then their cluster IDs.
+	// this server, then their cluster IDs, and then [meeting.foreignRemedy].
 	reason string
 }
-
-// foreignRemedy ends the refusal of a server of another cluster. Both servers log the refusal, and neither knows which
-// of them has the good data, so it must not advise deleting any.
-const foreignRemedy = "keep both directories, find out which one has your data, and stop the other server " +
-	`(see "Data directories" in senkei help api)`
 
 // meetingRules says who meets whom, and what happens. The first row that applies decides.
 var meetingRules = []rule{
@@ -70,7 +65,7 @@ var meetingRules = []rule{
 			"start each server with its own --id and --data"},
 	{"a peer with another disk", meeting.peerChangedDisk, refuse,
 		"server %[1]q comes back with another disk than it had, " +
-			"so it was wiped, or it and %[2]q have directories of different clusters: " + foreignRemedy},
+			"so it was wiped, or it and %[2]q have directories of different clusters: %[5]s"},
 
 	{"servers that know each other", meeting.haveMet, admit, ""},
 
@@ -83,15 +78,15 @@ var meetingRules = []rule{
 		"server %[2]q is new, and the cluster of %[1]q has not added it"},
 	{"another cluster ID", meeting.clusterIDsConflict, refuse,
 		"servers %[1]q and %[2]q belong to different clusters (IDs %[3]q and %[4]q), " +
-			"as their directories began with different --cluster or --peers, or with --force-new-cluster: " + foreignRemedy},
+			"as their directories began with different --cluster or --peers, or with --force-new-cluster: %[5]s"},
 	{"any other witness", meeting.peerIsWitness, refuse,
 		"server %[1]q knew another disk of %[2]q, so %[2]q was wiped or its name was used before, " +
-			"or the two have directories of different clusters: " + foreignRemedy},
+			"or the two have directories of different clusters: %[5]s"},
 	{"the same names on other disks", meeting.disksConflict, refuse,
 		"servers %[1]q and %[2]q belong to different clusters, " +
-			"which were set up with the same names on different disks: " + foreignRemedy},
+			"which were set up with the same names on different disks: %[5]s"},
 	{"a stranger without a cluster ID", meeting.isUnexpectedWithoutID, refuse,
-		"server %[1]q sends no cluster ID, and %[2]q has never met it: upgrade it, or " + foreignRemedy},
+		"server %[1]q sends no cluster ID, and %[2]q has never met it: upgrade it, or %[5]s"},
 
 	{"a new member of our cluster", func(meeting) bool { return true }, admit, ""},
 }
@@ -108,7 +103,31 @@ func (m meeting) decide() rule {
 
 // refusal returns the error with which a rule refuses the peer.
 func (m meeting) refusal(r rule) error {
-	return fmt.Errorf(r.reason, m.peer, m.us, m.theirs.clusterID, m.ours.clusterID)
+	return fmt.Errorf(r.reason, m.peer, m.us, m.theirs.clusterID, m.ours.clusterID, m.foreignRemedy())
+}
+
+// foreignRemedy ends the refusal of a server of another cluster. Both servers log the refusal, and we do not know
+// whether the peer has the good data, so our word alone must not make the operator delete a directory.
+func (m meeting) foreignRemedy() string {
+	const manual = `(see "Data directories" in senkei help api)`
+	if m.mayStillBeFounding() {
+		return fmt.Sprintf("keep the directory of %s if the cluster has ever served %s. %s", m.peer, manual, foundingRemedy(m.us))
+	}
+	return "keep both directories, find out which one has your data, and stop the other server " + manual
+}
+
+// wipeRemedy returns the advice for this server, once it believes that it was wiped.
+func (m meeting) wipeRemedy() string {
+	if m.mayStillBeFounding() {
+		return foundingRemedy(m.us) + ". If it has served, this node needs its disk or a successor. " + dataLossRemedy
+	}
+	return dataLossRemedy
+}
+
+// mayStillBeFounding reports whether we are one of several founders, and see no sign that they have ever held an election.
+func (m meeting) mayStillBeFounding() bool {
+	isOneOfSeveral := hasFoundingConfiguration(m.status) && !isSoleFounder(m.status)
+	return isOneOfSeveral && !hasSeenElection(m.status) && !m.peerLeads
 }
 
 // hasMisplacedDirectory reports whether either server knows the other's disk as that of a third.

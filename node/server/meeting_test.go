@@ -145,7 +145,7 @@ func TestARefusalNamesBothServersAndSparesTheirData(t *testing.T) {
 		if r.action != refuse {
 			continue
 		}
-		message := meeting{us: "n1", peer: "n2"}.refusal(r).Error()
+		message := meeting{us: "n1", peer: "n2", status: &replica.Status{Term: 2}}.refusal(r).Error()
 		require.Contains(t, message, `"n1"`)
 		require.Contains(t, message, `"n2"`)
 		require.NotRegexp(t, `%!|empty|delete`, message)
