@@ -129,7 +129,7 @@ func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
 		Runtime: t.Runtime, Workload: t.Workload, Nemesis: t.Nemesis, Nodes: t.Nodes, Clients: t.Clients,
 		Lasting: t.lastingKinds(),
 		Seed:    t.Seed, Replay: t.Replay, Again: dir.replayCommand(t, r.Checks), Replayed: dir.describeReplays(),
-		Files: t.Files, Binaries: t.programs(), Programs: t.Programs, Attached: attached,
+		Files: t.Files, Masked: t.Masked, Binaries: t.programs(), Programs: t.Programs, Attached: attached,
 		Version: t.Version, Store: dir.storeVersion(t), Logs: logs,
 		Situations: r.Situations, NotTested: r.NotTested, Facts: r.Facts, Evidence: dir.files().EvidenceFiles(),
 		Started: t.Started, Duration: time.Duration(r.Duration),

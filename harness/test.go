@@ -137,6 +137,8 @@ type Test struct {
 	// Files holds the contents of the files that the Replay command needs, such as the schedule. The keys are the
 	// files' paths.
 	Files map[string]string `json:"files,omitempty" part:"provenance"`
+	// Masked lists the keys of Files in whose contents a placeholder stands for a secret.
+	Masked []string `json:"masked_files,omitempty" part:"provenance"`
 	// Unquoted lists the further files that the command needs, which are private, binary or too long for Files.
 	Unquoted []string `json:"unquoted_files,omitempty" part:"provenance"`
 	// Commit is the Git commit of the checkout that holds the store's description, if there is one.

@@ -14,6 +14,7 @@ import (
 	"senkei/checker"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/violation"
 )
@@ -176,10 +177,16 @@ func (r Report) reproduction() string {
 		fmt.Fprintf(&out, "\nInstall %s on your PATH.%s\n",
 			textfmt.EscapeMarkdown(strings.Join(r.Programs, " and ")), textfmt.EscapeMarkdown(version))
 	}
+	var masked []string
 	for _, path := range slices.Sorted(maps.Keys(r.Files)) {
-		fmt.Fprintf(&out, "\nSave this as %s:\n\n%s",
-			textfmt.EscapeMarkdown(local(path)), textfmt.MarkdownCodeBlock(compactJSON(path, r.Files[path])))
+		name := textfmt.EscapeMarkdown(local(path))
+		fmt.Fprintf(&out, "\nSave this as %s:\n\n%s", name, textfmt.MarkdownCodeBlock(compactJSON(path, r.Files[path])))
+		if slices.Contains(r.Masked, path) {
+			masked = append(masked, name)
+		}
 	}
+	out.WriteString(r.secretsParagraph(masked))
+
 	as := ""
 	hasDiskFaults := slices.ContainsFunc(r.Nemesis, func(kind string) bool {
 		return kind == "power" || kind == "disk" || kind == "crash"
@@ -189,6 +196,27 @@ func (r Report) reproduction() string {
 	}
 	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, textfmt.MarkdownCodeBlock(command))
 	return out.String()
+}
+
+// environmentReference matches a value that stands for an environment variable, such as env:PGPASSWORD.
+var environmentReference = regexp.MustCompile(`[\s="']` + redact.ReferencePrefix + `[A-Za-z_]`)
+
+// secretsParagraph tells the reader to supply the secrets that the command and the quoted files lack. It is empty if they
+// lack none. masked holds the names, in Markdown, of the files that have placeholders.
+func (r Report) secretsParagraph(masked []string) string {
+	var steps []string
+	if len(masked) > 0 {
+		steps = append(steps, "replace each placeholder such as `$PASSWORD` in "+textfmt.Enumerate(masked)+" with its value")
+	}
+	texts := append(slices.Collect(maps.Values(r.Files)), r.Replay)
+	if slices.ContainsFunc(texts, environmentReference.MatchString) {
+		steps = append(steps, "set the environment variable that each `env:NAME` names")
+	}
+
+	if len(steps) == 0 {
+		return ""
+	}
+	return "\nThe secrets are left out, so " + strings.Join(steps, ", and ") + ".\n"
 }
 
 // compactJSON puts a JSON file, such as a simulation's plan, on one line. Other files are returned unchanged.

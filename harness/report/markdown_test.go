@@ -46,6 +46,22 @@ func TestBugReportIncludesFiles(t *testing.T) {
 	}))
 }
 
+func TestBugReportSaysHowToSupplySecrets(t *testing.T) {
+	const fillIn, set = "replace each placeholder such as `$PASSWORD` in kv.yaml with its value", "set the environment variable"
+	r := Report{Replay: "senkei run /home/me/kv.yaml", Files: map[string]string{"/home/me/kv.yaml": "", "start.sh": "cd $HOME"}}
+	require.NotContains(t, Markdown(r), "secret")
+
+	r.Masked = []string{"/home/me/kv.yaml"}
+	require.Contains(t, Markdown(r), fillIn)
+	require.NotContains(t, Markdown(r), set)
+
+	r.Replay += " --set=pw=env:SENKEI_SET_PW"
+	require.Contains(t, Markdown(r), fillIn+", and "+set)
+
+	r = Report{Replay: "senkei run kv.yaml", Files: map[string]string{"kv.yaml": "vars: {password: env:PW}"}}
+	require.Contains(t, Markdown(r), set)
+}
+
 func TestBugReportStatesIsolationPromise(t *testing.T) {
 	const judged = "Transactions ask for repeatable-read, for which postgresql promises strong snapshot isolation. They are checked against another level: serializability."
 	r := Report{System: "postgresql", Judged: judged, Verdict: checker.Verdict{Status: checker.Invalid}}

@@ -34,6 +34,7 @@ type Report struct {
 	Again    string            // the command that replays the recorded operations and faults; needs the run's directory
 	Replayed string            // how often that replay reproduced the violation, as a sentence
 	Files    map[string]string // contents of the files that Replay needs, by path
+	Masked   []string          // the keys of Files in whose contents a placeholder stands for a secret
 	Binaries []string          // paths of the store's executables that Replay names
 	Attached []string          // paths of files that Replay needs and that are private or too long to quote
 	Programs []string          // programs of the store that must be in PATH

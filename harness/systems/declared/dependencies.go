@@ -15,8 +15,8 @@ import (
 // This file finds the programs and files that a description depends on, so that a run can record what is
 // needed to repeat it.
 
-// folderFileArg matches an argument that names a file in the description's folder.
-var folderFileArg = regexp.MustCompile(`^\{\{\s*\.Folder\s*\}\}/([^{}]+)$`)
+// folderFileArg matches an argument that names a file in the description's folder, alone or as the value of a flag.
+var folderFileArg = regexp.MustCompile(`^(?:[\w-]+=)?\{\{\s*\.Folder\s*\}\}/([^{}]+)$`)
 
 // Needs lists the programs and files that another machine must have in order to use the description. The
 // programs must be in PATH. The files are given as paths relative to the description's folder.

@@ -16,6 +16,7 @@ import (
 // or long, it stores only the name.
 func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	t.Files, t.Unquoted = o.inputFiles()
+	t.Masked = nil
 	t.WorkDir, _ = os.Getwd() // a replay can do without it
 	if sys.Description == nil {
 		return
@@ -38,12 +39,16 @@ func (o *Options) RecordInputs(t *harness.Test, sys systems.System) {
 	MaskFiles(t, sys)
 }
 
-// MaskFiles masks the secrets of sys in the files that t quotes.
+// MaskFiles masks the secrets of sys in the files that t quotes, and adds those that had any to t.Masked.
 func MaskFiles(t *harness.Test, sys systems.System) {
-	t.Files = maps.Clone(t.Files) // other runs may share it
+	t.Files, t.Masked = maps.Clone(t.Files), slices.Clone(t.Masked) // other runs may share them
 	for path, text := range t.Files {
 		t.Files[path] = sys.Secrets().Text(text)
+		if t.Files[path] != text && !slices.Contains(t.Masked, path) {
+			t.Masked = append(t.Masked, path)
+		}
 	}
+	slices.Sort(t.Masked)
 }
 
 // startsDescribedBinaries reports whether nodes start from the binaries that the description names, and not from images,

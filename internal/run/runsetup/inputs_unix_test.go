@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -34,6 +35,28 @@ processes:
 ready: [{tcp: client}]
 program: {run: [./client, token], objects: {register: [read, write]}}
 `
+
+func TestARunQuotesTheFileOfAFlagWithoutItsCredentials(t *testing.T) {
+	t.Chdir(t.TempDir())
+	args := "'--config={{.Folder}}/c.toml', '--password-file={{.Folder}}/pw'"
+	for name, text := range map[string]string{
+		"kv.yaml": strings.Replace(scriptStore, "'{{.Folder}}/key'", args, 1),
+		"c.toml":  `password = "Zq1a9x"`,
+		"pw":      "Zq2b9x",
+	} {
+		require.NoError(t, os.WriteFile(name, []byte(text), 0o644))
+		require.NoError(t, os.Chmod(name, 0o644))
+	}
+	o := Options{Test: harness.Test{System: "kv.yaml", Runtime: "local"}}
+	sys, err := o.ResolveSystem(t.Context())
+	require.NoError(t, err)
+
+	recorded := o.Test
+	o.RecordInputs(&recorded, sys)
+	require.Contains(t, recorded.Files["c.toml"], `password = "$PASSWORD`)
+	require.NotContains(t, fmt.Sprint(recorded.Files), "Zq")
+	require.Equal(t, []string{"c.toml", "pw"}, recorded.Masked)
+}
 
 func TestARunQuotesScriptsButNoPrivateFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
