@@ -11,7 +11,12 @@ import (
 	"senkei"
 	"senkei/harness"
 	"senkei/harness/compose"
+	"senkei/internal/base/textfmt"
 )
+
+// SystemFolder is the folder of a bundle that holds the description and its files. Beside the run's own files, their
+// names could clash.
+const SystemFolder = "system"
 
 // Parts lists the files that [Bundle] copies into a run directory. Each file is given by its path on this
 // machine.
@@ -19,6 +24,7 @@ type Parts struct {
 	Binaries []string          // Senkei's executables, including the reference node
 	Nodes    int               // size of the reference cluster; 0 for any other store
 	System   string            // the store's description file; empty for a built-in one
+	Beside   []string          // the files that it needs, relative to its folder
 	Programs map[string]string // the store's executables that the user supplied, by process name
 	Upgrades map[string]string // other versions of those executables
 }
@@ -28,17 +34,18 @@ type Parts struct {
 // Raft node, Bundle also adds a Dockerfile and a compose file.
 func Bundle(dir harness.Dir, p Parts) error {
 	in := func(name ...string) string { return filepath.Join(append([]string{string(dir)}, name...)...) }
-	if err := os.MkdirAll(in("bin"), 0o755); err != nil {
-		return err
-	}
 	copies := map[string]string{} // target path to source path
 	args := ""
 	for _, path := range p.Binaries {
 		copies[in("bin", filepath.Base(path))] = path
 	}
 	if p.System != "" {
-		args += ` --system "$here/system.yaml"`
-		copies[in("system.yaml")] = p.System
+		folder, name := filepath.Split(p.System)
+		args += ` --system "$here"/` + textfmt.ShellQuote(SystemFolder+"/"+name)
+		copies[in(SystemFolder, name)] = p.System
+		for _, name := range p.Beside {
+			copies[in(SystemFolder, name)] = filepath.Join(folder, name)
+		}
 	}
 	for _, process := range slices.Sorted(maps.Keys(p.Programs)) {
 		args += fmt.Sprintf(` --binary "%s=$here/bin/%[1]s"`, process)
@@ -77,8 +84,11 @@ func writeText(path, text string) error {
 	return harness.WriteFile(path, func(w io.Writer) error { _, err := io.WriteString(w, text); return err })
 }
 
-// copyExecutable copies a file and makes the copy executable.
+// copyExecutable copies a file and makes the copy executable. It creates the folders that the copy needs.
 func copyExecutable(from, to string) error {
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
 	in, err := os.Open(from)
 	if err != nil {
 		return fmt.Errorf("bundle %s: %w", from, err)

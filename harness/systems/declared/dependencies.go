@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -89,11 +90,14 @@ func (d *Description) Beside(name string) ([]byte, error) {
 	}
 
 	text, err := os.ReadFile(d.path(name))
-	if bytes.Contains(text, []byte("PRIVATE KEY-----")) {
+	if HoldsPrivateKey(text) {
 		return nil, fmt.Errorf("%s holds a private key", name)
 	}
 	return text, err
 }
+
+// HoldsPrivateKey reports whether the content of a file has a private key in the PEM format.
+func HoldsPrivateKey(content []byte) bool { return bytes.Contains(content, []byte("PRIVATE KEY-----")) }
 
 // ClientFiles returns the paths of the files that were read for the clients: certificates, their key, and .proto files
 // with their imports.
@@ -106,4 +110,48 @@ func (d *Description) ClientFiles() []string {
 		paths = append(paths, d.grpc.paths...)
 	}
 	return paths
+}
+
+// folderPath matches a path in the description's folder, anywhere in a template.
+var folderPath = regexp.MustCompile(`\{\{-?\s*\.Folder\s*-?\}\}/([^\s{}"'=,;:]+)`)
+
+// NamedPaths returns the existing files and folders that a copy of the description needs, sorted. Each is relative to the
+// description's folder if it lies there, and otherwise absolute. It omits the binaries of the processes in "replaced".
+//
+// Unlike [Description.Needs], it searches all templates. It cannot know which files those files need in turn.
+func (d *Description) NamedPaths(replaced map[string]string) []string {
+	_, names := d.Needs(false)
+	for _, p := range d.allProcesses() {
+		if strings.Contains(p.Value.Binary.text, "/") && replaced[p.Name.text] == "" {
+			names = append(names, p.Value.Binary.text)
+		}
+	}
+	containsValue(reflect.ValueOf(d), func(t Text) bool {
+		for _, m := range folderPath.FindAllStringSubmatch(t.text, -1) {
+			names = append(names, m[1])
+		}
+		if strings.HasPrefix(t.text, "./") && checkout.IsFile(d.path(t.text)) { // such as the script of a fault
+			names = append(names, t.text)
+		}
+		return false // visit them all
+	})
+
+	paths := d.ClientFiles()
+	for _, name := range names {
+		paths = append(paths, d.path(name))
+	}
+
+	var existing []string
+	for _, path := range paths {
+		if _, err := os.Stat(path); err != nil {
+			continue
+		}
+		path = checkout.Absolute(path)
+		if name, err := filepath.Rel(checkout.Absolute(d.folder), path); err == nil && filepath.IsLocal(name) {
+			path = name
+		}
+		existing = append(existing, path)
+	}
+	slices.Sort(existing)
+	return slices.Compact(existing)
 }

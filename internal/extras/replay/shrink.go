@@ -1,22 +1,13 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"os"
-	"runtime"
-	"strings"
 	"time"
 
-	"senkei/harness/reproduce"
-	"senkei/internal/base/checkout"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/replay/recording"
 	"senkei/internal/extras/shrink"
-	"senkei/internal/run/binaries"
-	"senkei/internal/run/systems"
 )
 
 // ShrinkTime returns the default budget for shrinking r.
@@ -72,57 +63,4 @@ func (s *Session) overhead() time.Duration {
 		return 0
 	}
 	return max(0, t.Ended.Sub(t.Began)-time.Duration(s.Recorded.Spec.Test.Time))
-}
-
-// Bundle adds executables and scripts to a shrunk run on real nodes, so that it can be reproduced on another machine.
-// It returns the paths of the user's private files, which it leaves out. A replay looks for those where the run found them.
-func (s *Session) Bundle(shrunk shrink.Result) (private []string, _ error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-
-	sys, built, setup := s.live.System, s.live.Binaries, s.Recording.Setup
-	programs, privatePrograms := splitPrivate(sys.Executables.Programs, setup.Binaries)
-	upgrades, privateUpgrades := splitPrivate(sys.Executables.Upgrades, setup.Upgrades)
-	private = append(privatePrograms, privateUpgrades...)
-	parts := reproduce.Parts{Binaries: []string{self}, Programs: programs, Upgrades: upgrades}
-
-	// The other machine may need the agent for Docker.
-	linux := binaries.Platform{OS: "linux", Arch: runtime.GOARCH}
-	if agent := cmp.Or(built.Agent, binaries.Sibling(linux.FileName("senkei-agent"))); agent != "" {
-		parts.Binaries = append(parts.Binaries, agent)
-	}
-
-	switch {
-	case sys.IsReference():
-		parts.Binaries = append(parts.Binaries, built.Node)
-		parts.Nodes = len(shrunk.Best.Spec.Test.Nodes)
-	case !systems.IsDescriptionFile(setup.System):
-	case checkout.IsPrivate(setup.System, "."), holdsSecret(setup.System, sys):
-		private = append(private, setup.System)
-	default:
-		parts.System = setup.System
-	}
-	return private, reproduce.Bundle(shrunk.Best.Dir, parts)
-}
-
-// holdsSecret reports whether the file at path has a secret of sys. A masked copy could not be run.
-func holdsSecret(path string, sys systems.System) bool {
-	content, _ := os.ReadFile(path) // the bundle reports a file that it cannot copy
-	return sys.Secrets().OccursIn(content)
-}
-
-// splitPrivate separates the private programs from the others. Only those count that the user gave, as NAME=PATH. Senkei
-// has built the rest, whose modes merely reflect the umask.
-func splitPrivate(programs map[string]string, given []string) (others map[string]string, private []string) {
-	others = maps.Clone(programs)
-	for _, pair := range given {
-		name, _, _ := strings.Cut(pair, "=")
-		if path, ok := others[name]; ok && checkout.IsPrivate(path, ".") {
-			private = append(private, path)
-			delete(others, name)
-		}
-	}
-	return others, private
 }

@@ -169,15 +169,15 @@ func (f *replayFlags) printShrunkLive(cmd *cobra.Command, s *replay.Session, r s
 	case r.Best == nil:
 		terminal.PrintLine(terminal.AsCode(f.out), "%s To go on: %s", r.ExplainNone(), f.shrinkCommandLine(original))
 	case r.Stopped != simulation.Interrupted:
-		private, err := s.Bundle(r)
+		omissions, err := s.Bundle(r)
 		if err != nil {
 			return err
 		}
 
 		terminal.PrintLine(terminal.AsCode(f.out), "To try it on another %s/%s machine, copy that folder and run its reproduce.sh.",
 			runtime.GOOS, runtime.GOARCH)
-		for _, path := range private {
-			terminal.PrintLine(terminal.AsCode(f.out), "It also needs %s, which was left out because other users may not read it.", path)
+		for _, omission := range omissions {
+			terminal.PrintLine(terminal.AsCode(f.out), "%s", omission)
 		}
 		return nil
 	}
