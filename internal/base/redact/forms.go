@@ -129,6 +129,7 @@ var namedEscapes = map[string][]string{
 var secondEscapes = []*strings.Replacer{
 	strings.NewReplacer(`\`, `\\`, `"`, `\"`),
 	strings.NewReplacer(`\`, `\\`, `"`, `\"`, "/", `\/`),
+	strings.NewReplacer(`\`, `\\`, "'", `\'`), // Python prints strings and bytes in single quotes
 	strings.NewReplacer("%", "%25", "+", "%2B"),
 	strings.NewReplacer("&", "&amp;", `"`, "&quot;"),
 	strings.NewReplacer("&", `\u0026`),

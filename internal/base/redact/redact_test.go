@@ -121,3 +121,8 @@ func TestAnOrdinarySecretIsMaskedOnlyWhereItIsLabelled(t *testing.T) {
 		}
 	}
 }
+
+func TestASecretIsMaskedInJSONThatPythonPrintsAsBytes(t *testing.T) {
+	r := New(Set{"PASSWORD": `op3n"b\c&é <'`})
+	require.Equal(t, `b'{"p": "$PASSWORD"}'`, r.Text(`b'{"p": "op3n\\"b\\\\c\\u0026\xc3\xa9 \\u003c\'"}'`))
+}
