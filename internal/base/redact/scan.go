@@ -104,7 +104,12 @@ func ScanPath(setting, path string) []Setting {
 // ScanArgs is like [Scan], for the words of a command. A value may follow its flag in the next word.
 func ScanArgs(args []string) []Setting {
 	found := append(scanWords(args), scanUnnamed(strings.Join(args, " "))...)
-	return slices.DeleteFunc(found, func(s Setting) bool { return commandSyntax.isReference(s.Value) })
+
+	// The script of a shell may begin like a single setting, as "TOKEN=abc exec store" does.
+	if i := slices.Index(args, "-c"); i >= 0 && i+1 < len(args) {
+		found = append(found, Scan(args[i+1])...)
+	}
+	return commandSyntax.literals(found)
 }
 
 // scanWords returns the settings that single words give, or a name and the word after it.
@@ -136,14 +141,27 @@ func scan(text string, s syntax) (found []Setting) {
 			if classify(name) == harmlessName {
 				continue
 			}
-			beginsLine := strings.Trim(line[:at[0]], "-#; \t") == ""
-			for _, value := range valuesAfter(name, line[at[1]:], beginsLine, s) {
+			for _, value := range valuesAfter(line[:at[0]], name, line[at[1]:], s) {
 				found = append(found, Setting{name, value})
 			}
 		}
 		found = append(found, scanUnnamed(line)...)
+		found = append(found, scanDefaults(line)...)
 	}
-	return slices.DeleteFunc(found, func(setting Setting) bool { return setting.Value == "" || s.isReference(setting.Value) })
+	return s.literals(found)
+}
+
+// literals returns the settings whose values are written out. A reference to a variable counts as its default, if any.
+func (s syntax) literals(settings []Setting) (found []Setting) {
+	for _, setting := range settings {
+		if variable, ok := leadingDefault(setting.Value); ok {
+			setting.Value = variable.Value
+		}
+		if setting.Value != "" && !s.isReference(setting.Value) {
+			found = append(found, setting)
+		}
+	}
+	return found
 }
 
 func (s syntax) isReference(value string) bool {
@@ -153,19 +171,24 @@ func (s syntax) isReference(value string) bool {
 	return reference.MatchString(value)
 }
 
-// valuesAfter returns the value, or the list of values, that rest gives to name. rest is the remainder of a line.
-func valuesAfter(name, rest string, beginsLine bool, s syntax) []string {
+// valuesAfter returns the value, or the list of values, that rest gives to name. The line consists of before, name
+// and rest.
+func valuesAfter(before, name, rest string, s syntax) []string {
 	between := separator.FindStringSubmatch(rest)
-	if between == nil || between[1] == "==" {
+	if between == nil || !assigns(before, between[0], between[1]) {
 		return nil
 	}
 	rest = rest[len(between[0]):]
 	if values := leadingStrings(rest); values != nil {
 		return values
 	}
+	if variable, ok := leadingDefault(rest); ok {
+		return []string{variable.Value}
+	}
 
 	// Prose also has words after "password". So a mere space separates only a flag, or a directive with one argument.
 	word := bareValue.FindString(rest)
+	beginsLine := strings.TrimRight(before, "-#; \t") == ""
 	isDirective := beginsLine && !strings.ContainsAny(rest, " \t")
 	switch {
 	case between[1] == "" && !isDirective && !strings.HasPrefix(name, "-"):
@@ -177,6 +200,20 @@ func valuesAfter(name, rest string, beginsLine bool, s syntax) []string {
 		return []string{strings.TrimRight(value, " \t,;{[")}
 	}
 	return []string{word}
+}
+
+// assigns reports whether the separator after a name gives it a value. before is the line up to the name, and operator
+// is the separator without its quotes and spaces.
+func assigns(before, separator, operator string) bool {
+	switch {
+	case operator == "==", strings.HasSuffix(before, "${"):
+		return false
+	case strings.HasSuffix(before, "$"): // a shell uses the variable, whereas PHP and Perl may set it
+		return operator == "="
+	case operator == ">": // the end of a tag, or a redirection
+		return strings.Contains(before, "<") && !strings.Contains(separator, " >")
+	}
+	return true
 }
 
 // leadingStrings returns the content of the string literal, or of the list of such literals, with which text begins.
