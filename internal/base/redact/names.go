@@ -31,6 +31,14 @@ var (
 		"algorithm", "backend", "dir", "encryption", "endpoint", "env", "expiry", "file", "format", "header", "interval",
 		"lifetime", "method", "mode", "name", "path", "prefix", "timeout", "ttl", "type", "uri", "url",
 	}
+	// contextWords name the entries that stand beside credentials in a mapping, and say whose they are and where they hold.
+	contextWords = []string{
+		"account", "address", "audience", "comment", "database", "description", "domain", "driver", "email", "environment",
+		"expires", "host", "hostname", "id", "issuer", "length", "login", "namespace", "owner", "policy", "port", "profile",
+		"provider", "realm", "region", "role", "roles", "scope", "scopes", "source", "user", "username", "version",
+	}
+	// collectionWords name several credentials.
+	collectionWords = []string{"apikeys", "credentials", "keys", "passwords", "secrets", "tokens"}
 	// formWords say only in which form a value is given, as in ACCESS_KEY_ID.
 	formWords = []string{"b", "base", "hash", "hex", "id", "value"}
 	// modes choose a feature, as in use_token=false and client_auth=optional.
@@ -52,11 +60,23 @@ const (
 	credentialName
 )
 
-func classify(name string) nameClass {
+// wordsOf returns the words of a name in lower case.
+func wordsOf(name string) []string {
 	words := nameWord.FindAllString(name, -1)
 	for i, word := range words {
 		words[i] = strings.ToLower(word)
 	}
+	return words
+}
+
+// endsIn reports whether the last word of name is one of the given words.
+func endsIn(name string, words ...string) bool {
+	own := wordsOf(name)
+	return len(own) > 0 && slices.Contains(words, own[len(own)-1])
+}
+
+func classify(name string) nameClass {
+	words := wordsOf(name)
 	for len(words) > 1 && slices.Contains(formWords, words[len(words)-1]) {
 		words = words[:len(words)-1]
 	}
@@ -72,7 +92,7 @@ func classify(name string) nameClass {
 	switch {
 	case slices.Contains(attributeWords, last), slices.Contains(lookalikes, last):
 		return harmlessName
-	case (last == "key" || last == "token") && slices.Contains(dataQualifiers, qualifier):
+	case (last == "key" || last == "token" || last == "tokens") && slices.Contains(dataQualifiers, qualifier):
 		return harmlessName
 	case isCredentialWord(qualifier + last): // a capital may split a word after an abbreviation, as in DBPassword
 		return credentialName
@@ -80,8 +100,26 @@ func classify(name string) nameClass {
 		return credentialName
 	case slices.Contains([]string{"auth", "key", "session", "sig"}, last), slices.ContainsFunc(words, isCredentialWord):
 		return ambiguousName
+	case slices.Contains(words, "tokens"): // often a count, or positions on a ring
+		return ambiguousName
 	}
 	return harmlessName
+}
+
+// memberName returns the name by which to judge an entry of the mapping or table named parent. That is its key, unless
+// the key gets its meaning from the parent, as in password: {value: …} and tokens: {alice: …}.
+func memberName(parent, key string) string {
+	switch {
+	case classify(parent) == harmlessName, classify(key) != harmlessName:
+		return key
+	case strings.EqualFold(key, "value"):
+		return parent
+	case !endsIn(parent, collectionWords...), endsIn(key, attributeWords...), endsIn(key, contextWords...):
+		return key
+	case endsIn(parent, "passwords"):
+		return key + "_password"
+	}
+	return parent + "_" + key // an ambiguous name, because the entry may also be an option
 }
 
 func isCredentialWord(word string) bool {
@@ -108,7 +146,12 @@ func IsCredential(name, value string) bool {
 	}
 
 	class := classify(name)
-	return class == credentialName || class == ambiguousName && LooksGenerated(value)
+	return class == credentialName || class == ambiguousName && LooksGenerated(value) && !namesVariable(value)
+}
+
+// namesVariable reports whether value is the name of a variable that holds a credential, as in key: DB_PASSWORD.
+func namesVariable(value string) bool {
+	return strings.Trim(value, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == "" && classify(value) == credentialName
 }
 
 // LooksGenerated reports whether value is unlike a word, a number or a path: it mixes letters and digits, or is long.

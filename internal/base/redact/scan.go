@@ -1,8 +1,6 @@
 package redact
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,13 +28,21 @@ var (
 	// quotedValue matches a string literal, which may itself stand in one.
 	quotedValue = regexp.MustCompile(`^(?:"((?:[^"\\\n]|\\.)*)"|'((?:[^'\n]|'')*)'|\\"([^"\n]*)\\")`)
 	// bareValue matches a word of a command or a query. An Authorization header has its scheme in front.
-	bareValue = regexp.MustCompile(`^(?:` + authScheme + `)?[^\s"'&;,<>(){}\[\]\\` + "`" + `]+`)
+	bareValue = regexp.MustCompile(`^(?:` + authScheme + `)?` + bareWord)
+	// bareList matches such words with commas between them.
+	bareList = regexp.MustCompile(`^` + bareWord + `(?:,` + bareWord + `)*`)
+	// inlineCollection matches a mapping or a list that fills the rest of a line.
+	inlineCollection = regexp.MustCompile(`^(?:\{.*[:=] .*\}|\[.*,.*\]|\{\}|\[\]),?(?:\s+#.*)?$`)
 	// reference matches a value that only stands for another, as $TOKEN, ${TOKEN:-}, $(cat token) and %s do.
 	reference = regexp.MustCompile(`^(?:` + authScheme + `)?(?:\$\w*$|\$[{(]|%[a-z]$|\{\w*\}$|[|>][-+]?$)`)
 	// environmentReference matches the references that configuration files usually have. There, $ecret is a password.
 	environmentReference = regexp.MustCompile(`^(?:` + authScheme + `)?(?:\$[A-Z0-9_]*$|\$[{(]|[|>][-+]?$)`)
 	// valueOnNextLine matches the end of a JSON name whose string follows after a line break.
 	valueOnNextLine = regexp.MustCompile(`":\s*\[?\s*\n\s*"`)
+	// listOverLines matches a list that has its strings on lines of their own.
+	listOverLines = regexp.MustCompile(`\[\s*\n(?:\s*(?:` + stringLiteral + `),?(?:[ \t]*#.*)?)+`)
+	// stringOrComment matches the parts of such a list.
+	stringOrComment = regexp.MustCompile(stringLiteral + `|#.*`)
 	// identifiedBy is how MySQL names a password.
 	identifiedBy = regexp.MustCompile(`(?i)\bidentified by\b`)
 )
@@ -49,57 +55,17 @@ var unnamedPasswords = []*regexp.Regexp{
 	regexp.MustCompile(`\b(?:mysql|mariadb)[\w-]* (?:.* )?-p["']?([^\s"']+)`),
 	regexp.MustCompile(`\bredis-cli (?:.* )?-a ["']?([^\s"']+)`),
 	regexp.MustCompile(`(?i)^(?:acl set)?user \S+ (?:.* )?>(\S+)`), // in Redis' access control lists
+	regexp.MustCompile(`\betcdctl (?:.* )?user add ["']?[\w.-]+:([^\s"']+)`),
+	regexp.MustCompile(`^(?:(?:machine \S+\s+|default\s+)?login|machine) \S+\s+password\s+"?([^\s"]+)`), // in a .netrc
 }
 
-const authScheme = `(?i:basic|bearer|token|apikey) +`
-
-// sourceExtensions are those of the languages in which a word without quotes is never a string.
-var sourceExtensions = []string{
-	".c", ".cjs", ".cpp", ".cs", ".ex", ".exs", ".go", ".java", ".js", ".kt", ".lua", ".mjs", ".php", ".pl", ".proto", ".py",
-	".rb", ".rs", ".ts",
-}
+const (
+	authScheme = `(?i:basic|bearer|token|apikey) +`
+	bareWord   = `[^\s"'&;,<>(){}\[\]\\` + "`" + `]+`
+)
 
 // Scan returns the settings in a URL, a body or a command whose names may be those of credentials. [IsCredential] decides.
 func Scan(text string) []Setting { return scan(text, commandSyntax) }
-
-// ScanFile is like [Scan], for the content of the named file.
-func ScanFile(name, content string) []Setting {
-	firstLine, _, _ := strings.Cut(content, "\n")
-	isScript := strings.HasPrefix(firstLine, "#!")
-
-	switch extension := filepath.Ext(name); {
-	case slices.Contains(sourceExtensions, extension):
-		return scan(content, sourceSyntax)
-	case extension == ".sh", isScript && strings.Contains(firstLine, "sh"):
-		return scan(content, commandSyntax)
-	case isScript:
-		return scan(content, sourceSyntax)
-	case IsCredentialFile(name) && !strings.ContainsAny(strings.TrimSpace(content), " \n"):
-		return []Setting{{"secret", strings.TrimSpace(content)}}
-	}
-	return scan(content, configSyntax)
-}
-
-// fileBytesMax is the size of the largest file that is taken for a configuration or a script.
-const fileBytesMax = 1 << 20
-
-// ScanPath is [ScanFile] for the file at path, which the named setting gives. It returns nil unless that is a text file
-// which can be read.
-func ScanPath(setting, path string) []Setting {
-	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > fileBytesMax {
-		return nil
-	}
-	content, err := os.ReadFile(path)
-	if err != nil || slices.Contains(content, 0) {
-		return nil
-	}
-
-	if IsCredentialFile(setting) {
-		path = setting
-	}
-	return ScanFile(path, string(content))
-}
 
 // ScanArgs is like [Scan], for the words of a command. A value may follow its flag in the next word.
 func ScanArgs(args []string) []Setting {
@@ -131,9 +97,24 @@ func scanWords(args []string) (found []Setting) {
 
 func isSettingName(word string) bool { return settingName.FindString(word) == word }
 
-func scan(text string, s syntax) (found []Setting) {
+func scan(text string, s syntax) []Setting {
+	found := slices.Concat(scanLines(text, s), scanIdioms(fileIdioms, text))
+	if s == configSyntax {
+		found = append(found, scanTables(text)...)
+	} else {
+		found = append(found, scanIdioms(programIdioms, text)...)
+	}
+	if s == configSyntax || s == commandSyntax && mayBeDocument(text) {
+		found = append(found, scanDocument(text)...)
+	}
+	return s.literals(found)
+}
+
+// scanLines returns the settings whose value directly follows their name.
+func scanLines(text string, s syntax) (found []Setting) {
 	text = identifiedBy.ReplaceAllString(text, "password")
 	text = valueOnNextLine.ReplaceAllString(text, `": "`)
+	text = listOverLines.ReplaceAllStringFunc(text, joinList)
 	for line := range strings.Lines(text) {
 		line = strings.TrimPrefix(strings.Trim(line, " \t\r\n\ufeff"), "export ")
 		for _, at := range settingName.FindAllStringIndex(line, -1) {
@@ -148,7 +129,14 @@ func scan(text string, s syntax) (found []Setting) {
 		found = append(found, scanUnnamed(line)...)
 		found = append(found, scanDefaults(line)...)
 	}
-	return s.literals(found)
+	return found
+}
+
+// joinList puts a match of listOverLines on one line, without its comments.
+func joinList(list string) string {
+	isComment := func(item string) bool { return strings.HasPrefix(item, "#") }
+	items := slices.DeleteFunc(stringOrComment.FindAllString(list, -1), isComment)
+	return "[" + strings.Join(items, ", ")
 }
 
 // literals returns the settings whose values are written out. A reference to a variable counts as its default, if any.
@@ -196,8 +184,13 @@ func valuesAfter(before, name, rest string, s syntax) []string {
 	case s.isReference(rest), s == sourceSyntax && !isWithinString(rest, word):
 		return nil
 	case s == configSyntax && beginsLine:
+		if inlineCollection.MatchString(rest) {
+			return nil
+		}
 		value, _, _ := strings.Cut(rest, " #")
 		return []string{strings.TrimRight(value, " \t,;{[")}
+	case endsIn(name, collectionWords...):
+		return []string{bareList.FindString(rest)}
 	}
 	return []string{word}
 }

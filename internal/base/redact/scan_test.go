@@ -85,6 +85,7 @@ func TestCredentialsAreFoundInFilesButExpressionsAreNot(t *testing.T) {
 		want          []string
 	}{
 		{".env", "\ufeffexport DB_PASSWORD=two words\r\nMODE=fast\r\n", []string{"two words"}},
+		{".env", "PASSWORD=[a,b]c\n", []string{"[a,b]c"}},
 		{"redis.conf", "port 6379\nrequirepass sesame\n# a password is needed\n", []string{"sesame"}},
 		{"app.toml", "[auth]\ntoken = 'abc' # rotated\nttl = 3\n", []string{"abc"}},
 		{"app.yaml", "secret:\n  backend: file\nauth:\n  password: a;b\n", []string{"a;b"}},

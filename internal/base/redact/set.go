@@ -47,7 +47,7 @@ func (s Set) Insert(name, value string) {
 	s[unique] = value
 }
 
-// secretsWithin returns a credential as it was given, and the parts of it that a server sees once it has decoded it.
+// secretsWithin returns a credential as it was given, and the parts of it that a server sees once it has decoded or split it.
 func secretsWithin(credential Setting) []string {
 	scheme := schemePrefix.FindString(credential.Value)
 	value := credential.Value[len(scheme):]
@@ -59,6 +59,13 @@ func secretsWithin(credential Setting) []string {
 	if login, err := base64.StdEncoding.DecodeString(value); err == nil && strings.EqualFold(scheme, "basic ") {
 		_, password, _ := strings.Cut(string(login), ":")
 		secrets = append(secrets, password)
+	}
+	if endsIn(credential.Name, collectionWords...) {
+		for item := range strings.SplitSeq(value, ",") {
+			if item = strings.TrimSpace(item); IsCredential(credential.Name, item) {
+				secrets = append(secrets, item)
+			}
+		}
 	}
 	if strings.EqualFold(credential.Name, "cookie") {
 		for cookie := range strings.SplitSeq(value, ";") {
