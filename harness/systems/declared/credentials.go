@@ -29,8 +29,9 @@ type credentialFinder struct {
 	vars     variables
 	defaults variables
 	folder   string
-	isKnown  bool     // the tree is of a known store, whose own credentials are public
-	actions  []string // the templates' actions, each of which a placeholder replaces while a text is scanned
+	isKnown  bool            // the tree is of a known store, whose own credentials are public
+	actions  []string        // the templates' actions, each of which a placeholder replaces while a text is scanned
+	searched map[string]bool // the paths from which other files have been followed
 }
 
 var (
@@ -46,7 +47,9 @@ var (
 // findCredentials adds the credentials in the trees of d and of its base, which may be nil. defaults holds the values that
 // d's own text gives to its variables.
 func (d *Description) findCredentials(body, baseBody ast.Node, vars, defaults variables) {
-	f := credentialFinder{secrets: &d.secrets, vars: vars, defaults: defaults, folder: d.folder, isKnown: d.isKnown}
+	f := credentialFinder{
+		secrets: &d.secrets, vars: vars, defaults: defaults, folder: d.folder, isKnown: d.isKnown, searched: map[string]bool{},
+	}
 	f.walk("", body)
 
 	f.isKnown = true
@@ -166,7 +169,7 @@ func (f *credentialFinder) searchFiles(text string) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(f.folder, path)
 		}
-		f.secrets.values.Add(redact.ScanPath(setting, path)...)
+		f.searchPath(setting, path)
 	}
 }
 

@@ -102,3 +102,37 @@ clients: {password: "{{.Vars.p}}"}`)
 	require.NoError(t, err)
 	require.ErrorContains(t, d.CheckSecrets(), "pass --set p=VALUE again")
 }
+
+func TestCredentialsAreFoundInTheFilesThatAProgramUses(t *testing.T) {
+	const planted = "zq7planted"
+	for name, c := range map[string]struct {
+		files    map[string]string
+		isSecret bool
+	}{
+		"an import":          {map[string]string{"load.py": "import os, settings", "settings.py": `PASSWORD = "zq7planted"`}, true},
+		"a package's module": {map[string]string{"load.py": "from app.db import X", "app/db.py": `TOKEN = "zq7planted"`}, true},
+		"a .env":             {map[string]string{"load.py": "load_dotenv()", ".env": "DB_PASSWORD=zq7planted"}, true},
+		"an include": {
+			map[string]string{"load.py": `open("c/a.ini")`, "c/a.ini": "include b.ini", "c/b.ini": "# a.ini\ntoken=zq7planted"}, true,
+		},
+		"a named folder": {map[string]string{"conf/a.ini": "token=zq7planted"}, true},
+
+		"another program": {map[string]string{"load.py": "import os", "other.py": `PASSWORD = "zq7planted"`}, false},
+		"an output":       {map[string]string{"load.py": `open("out.log", "w")`, "out.log": "token=zq7planted"}, false},
+		"a description":   {map[string]string{"load.py": "# see a.yaml", "a.yaml": "system: a\nwhere: {token: zq7planted}"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			folder := t.TempDir()
+			for file, content := range c.files {
+				path := filepath.Join(folder, file)
+				require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+				require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+			}
+
+			const fields = "processes: {server: {binary: sh, args: ['{{.Folder}}/conf', '{{.Folder}}']}}\nworkload: {run: [python3, load.py]}"
+			d, err := Read([]byte(plainDescription+fields), "plain.yaml", folder)
+			require.NoError(t, err)
+			require.Equal(t, c.isSecret, d.redact(planted) != planted)
+		})
+	}
+}
