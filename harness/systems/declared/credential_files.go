@@ -1,19 +1,26 @@
 package declared
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"senkei/internal/base/checkout"
 	"senkei/internal/base/redact"
 )
 
 // This file finds the credentials in the files that a description names, and in the files that those use in turn.
 
-// searchedPathsMax is the number of paths after which no more mentions are followed.
-const searchedPathsMax = 200
+// These limits apply to the files that a description does not name itself. Every command that reads the description
+// pays for their search, which takes about a second per MiB.
+const (
+	usedFilesMax      = 200
+	usedFileBytesMax  = 64 << 10 // a larger file is usually data
+	usedTotalBytesMax = 256 << 10
+)
 
 var (
 	// pathWord matches a word that may be the path of a file or the name of a module.
@@ -22,39 +29,84 @@ var (
 	descriptionStart = regexp.MustCompile(`(?m)^(?:system|like):`)
 )
 
-// searchPath adds the credentials in the file at path, which the named setting gives. Within the description's folder,
-// it also searches the files that this file may use, or the files of a subfolder.
+// A usedFile is a file that a description reaches only through a file or a folder that it names.
+type usedFile struct {
+	path   string
+	target string // the absolute path without links
+	size   int64
+}
+
+// searchPath adds the credentials in the file at path, which the named setting gives.
 func (f *credentialFinder) searchPath(setting, path string) {
 	f.secrets.values.Add(redact.ScanPath(setting, path)...)
-	if f.searched[path] || !f.isBelowFolder(path) {
-		return
+	if isBelow(f.folder, path) && !slices.Contains(f.named, path) {
+		f.named = append(f.named, path)
+	}
+}
+
+// searchUsedFiles adds the credentials in the files of the description's folder that the named paths lead to. It takes the
+// nearest first, and among those the smallest, so that the limits rarely cost a file of settings.
+func (f *credentialFinder) searchUsedFiles() {
+	seen := map[string]bool{}
+	for _, path := range f.named {
+		seen[withoutLinks(path)] = true
 	}
 
-	for _, used := range usedFiles(path) {
-		f.searched[path] = true // here, so that words which name no file do not count
-		if len(f.searched) >= searchedPathsMax {
-			return
-		}
-		if f.searched[used] || !f.isBelowFolder(used) {
-			continue
-		}
+	filesLeft, bytesLeft := usedFilesMax, int64(usedTotalBytesMax)
+	for paths := f.named; len(paths) > 0; {
+		files := f.filesUsedBy(paths)
+		paths = nil
+		for _, file := range files {
+			if seen[file.target] || filesLeft == 0 || file.size > bytesLeft {
+				continue
+			}
+			seen[file.target] = true
+			filesLeft--
+			bytesLeft -= file.size
 
-		// A program may mention a description, whose templates would pass for credentials.
-		text := redact.ReadText(used)
-		if text != "" && !descriptionStart.MatchString(text) {
-			f.searchPath("", used)
+			// A program may mention a description, whose templates would pass for credentials.
+			text := redact.ReadText(file.path)
+			if text == "" || descriptionStart.MatchString(text) {
+				continue
+			}
+			f.secrets.values.Add(slices.DeleteFunc(redact.ScanFile(file.path, text), redact.MayBeData)...)
+			paths = append(paths, file.path)
 		}
 	}
 }
 
-func (f *credentialFinder) isBelowFolder(path string) bool {
-	relative, err := filepath.Rel(f.folder, path)
+// filesUsedBy returns the small files in the description's folder that the given paths lead to, smallest first.
+func (f *credentialFinder) filesUsedBy(paths []string) (files []usedFile) {
+	folder := withoutLinks(f.folder)
+	for _, path := range paths {
+		for _, used := range usedPaths(path) {
+			info, err := os.Stat(used)
+			if err != nil || !info.Mode().IsRegular() || info.Size() > usedFileBytesMax {
+				continue
+			}
+			if target := withoutLinks(used); isBelow(folder, target) {
+				files = append(files, usedFile{used, target, info.Size()})
+			}
+		}
+	}
+	slices.SortStableFunc(files, func(a, b usedFile) int { return cmp.Compare(a.size, b.size) })
+	return files
+}
+
+// withoutLinks returns the absolute path to which path leads, or "" if it leads nowhere.
+func withoutLinks(path string) string {
+	target, _ := filepath.EvalSymlinks(checkout.Absolute(path))
+	return target
+}
+
+func isBelow(folder, path string) bool {
+	relative, err := filepath.Rel(folder, path)
 	return err == nil && relative != "." && filepath.IsLocal(relative)
 }
 
-// usedFiles returns the paths of the programs and configuration files that a folder holds, or that a file may mention
+// usedPaths returns the paths of the programs and configuration files that a folder holds, or that a file may mention
 // or import. They need not exist. Other files are more often output, such as a log.
-func usedFiles(path string) (paths []string) {
+func usedPaths(path string) (paths []string) {
 	entries, _ := os.ReadDir(path) // a file has none
 	for _, entry := range entries {
 		paths = append(paths, filepath.Join(path, entry.Name()))

@@ -29,9 +29,9 @@ type credentialFinder struct {
 	vars     variables
 	defaults variables
 	folder   string
-	isKnown  bool            // the tree is of a known store, whose own credentials are public
-	actions  []string        // the templates' actions, each of which a placeholder replaces while a text is scanned
-	searched map[string]bool // the paths from which other files have been followed
+	isKnown  bool     // the tree is of a known store, whose own credentials are public
+	actions  []string // the templates' actions, each of which a placeholder replaces while a text is scanned
+	named    []string // the paths below folder that the description names
 }
 
 var (
@@ -47,10 +47,9 @@ var (
 // findCredentials adds the credentials in the trees of d and of its base, which may be nil. defaults holds the values that
 // d's own text gives to its variables.
 func (d *Description) findCredentials(body, baseBody ast.Node, vars, defaults variables) {
-	f := credentialFinder{
-		secrets: &d.secrets, vars: vars, defaults: defaults, folder: d.folder, isKnown: d.isKnown, searched: map[string]bool{},
-	}
+	f := credentialFinder{secrets: &d.secrets, vars: vars, defaults: defaults, folder: d.folder, isKnown: d.isKnown}
 	f.walk("", body)
+	f.searchUsedFiles()
 
 	f.isKnown = true
 	f.walk("", baseBody)

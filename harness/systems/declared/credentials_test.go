@@ -122,16 +122,7 @@ func TestCredentialsAreFoundInTheFilesThatAProgramUses(t *testing.T) {
 		"a description":   {map[string]string{"load.py": "# see a.yaml", "a.yaml": "system: a\nwhere: {token: zq7planted}"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder := t.TempDir()
-			for file, content := range c.files {
-				path := filepath.Join(folder, file)
-				require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
-				require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
-			}
-
-			const fields = "processes: {server: {binary: sh, args: ['{{.Folder}}/conf', '{{.Folder}}']}}\nworkload: {run: [python3, load.py]}"
-			d, err := Read([]byte(plainDescription+fields), "plain.yaml", folder)
-			require.NoError(t, err)
+			d := readProject(t, t.TempDir(), c.files)
 			require.Equal(t, c.isSecret, d.redact(planted) != planted)
 		})
 	}

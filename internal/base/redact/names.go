@@ -149,6 +149,22 @@ func IsCredential(name, value string) bool {
 	return class == credentialName || class == ambiguousName && LooksGenerated(value) && !namesVariable(value)
 }
 
+// MayBeData reports whether a setting that passes for a credential is also usual among a store's constants, fixtures and
+// dependencies, as "key": "account17", VOTE_KEY = "voted_for", "token": 41 and "cookie": "0.7.1" are. A caller drops such
+// settings from a file that may have no bearing on the run.
+func MayBeData(setting Setting) bool {
+	name := strings.Join(wordsOf(setting.Name), "")
+	switch {
+	case name == "key":
+		return true
+	case strings.Contains(name, "pass"), strings.HasSuffix(name, "pw"), strings.HasSuffix(name, "pwd"):
+		return false
+	case isCredentialWord(name):
+		return !strings.ContainsFunc(setting.Value, unicode.IsLetter)
+	}
+	return !LooksGenerated(setting.Value) || !strings.ContainsFunc(setting.Value, unicode.IsDigit)
+}
+
 // namesVariable reports whether value is the name of a variable that holds a credential, as in key: DB_PASSWORD.
 func namesVariable(value string) bool {
 	return strings.Trim(value, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == "" && classify(value) == credentialName
