@@ -3,6 +3,7 @@ package redact
 import (
 	"regexp"
 	"strings"
+	"unicode"
 )
 
 // This file finds the settings whose name and value are apart, in texts that are not parsed, such as programs and XML.
@@ -84,4 +85,13 @@ func scanIdioms(idioms []*regexp.Regexp, text string) (found []Setting) {
 		}
 	}
 	return found
+}
+
+// isDefaultOfData reports whether a match of programIdioms is how a store reads a field of a request, as
+// get("key", "default_key") and get("token", "0") are.
+func isDefaultOfData(setting Setting) bool {
+	if endsIn(setting.Name, "token") {
+		return setting.Value == "0" || setting.Value == "-1"
+	}
+	return strings.EqualFold(setting.Name, "key") && !strings.ContainsFunc(setting.Value, unicode.IsDigit)
 }

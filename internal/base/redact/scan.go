@@ -102,7 +102,7 @@ func scan(text string, s syntax) []Setting {
 	if s == configSyntax {
 		found = append(found, scanTables(text)...)
 	} else {
-		found = append(found, scanIdioms(programIdioms, text)...)
+		found = append(found, slices.DeleteFunc(scanIdioms(programIdioms, text), isDefaultOfData)...)
 	}
 	if s == configSyntax || s == commandSyntax && mayBeDocument(text) {
 		found = append(found, scanDocument(text)...)

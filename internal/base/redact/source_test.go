@@ -65,3 +65,13 @@ func TestACommonWordThatAProgramUsesAsAPasswordStaysReadable(t *testing.T) {
 	set.Add(ScanFile("a.py", `get(url, auth=("app", "admin")); p = os.getenv("PASSWORD", "app")`)...)
 	require.Equal(t, "admin started app, password=$PASSWORD", New(set).Text("admin started app, password=app"))
 }
+
+func TestTheDefaultsOfAStoresKeysAndTokensAreNoCredentials(t *testing.T) {
+	const code = `
+key = request.get("key", "default_key")
+print(request["key"] or "no such key")
+fence = request.get("token", "0")
+a, b, c = os.getenv("KEY", "a8Kq2x"), os.getenv("MASTER_KEY", "sesame"), os.getenv("PASSWORD", "1")
+`
+	require.ElementsMatch(t, []string{"a8Kq2x", "sesame", "1"}, credentials(ScanFile("a.py", code)))
+}
