@@ -28,14 +28,14 @@ func readProject(t *testing.T, folder string, files map[string]string) *Descript
 func TestTheDataOfAProjectIsNotTakenForCredentials(t *testing.T) {
 	d := readProject(t, t.TempDir(), map[string]string{
 		"load.py":       "import meta  # see fixtures.json and package.json",
-		"meta.py":       `VOTE_KEY = "voted_for"`,
+		"meta.py":       `STATE_KEY = "hard_state"`,
 		"fixtures.json": `[{"key": "account17", "value": "x", "token": 41}]`,
 		"package.json":  `{"dependencies": {"cookie": "0.7.1", "path-key": "^3.1.0"}}`,
 		"conf/token":    "1234567",
 		".env":          "DB_PASSWORD=7654321\nSIGNING_KEY=zq7planted\nAPI_KEY=sesame",
 	})
 
-	const log = "voted_for account17 token=41 0.7.1 ^3.1.0 1234567"
+	const log = "hard_state account17 token=41 0.7.1 ^3.1.0 1234567"
 	require.Equal(t, log, d.redact(log))
 	require.Equal(t, "$DB_PASSWORD $SIGNING_KEY $API_KEY", d.redact("7654321 zq7planted sesame"))
 }

@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -82,4 +83,16 @@ func TestEachCredentialInAListIsMaskedByItself(t *testing.T) {
 func TestAFileBeyondTheLimitsOfYAMLIsStillSearchedByLine(t *testing.T) {
 	content := strings.Repeat("[", 100) + `{"password": "sesame"}` + strings.Repeat("]", 100)
 	require.Equal(t, []string{"sesame"}, credentials(ScanFile("a.json", content)))
+}
+
+func TestTheKeysOfManyRowsAreNoCredentials(t *testing.T) {
+	rows := func(count int) string {
+		text := "password: sesame\nrows:\n"
+		for i := range count {
+			text += fmt.Sprintf("- {key: account%d}\n", i)
+		}
+		return text
+	}
+	require.Contains(t, credentials(ScanFile("rows.yaml", rows(3))), "account2")
+	require.Equal(t, []string{"sesame"}, credentials(ScanFile("rows.yaml", rows(100))))
 }

@@ -22,9 +22,9 @@ var (
 	lookalikes = []string{"bypass", "compass", "oldpwd"}
 	// dataQualifiers make a key or a token a part of the data, or public.
 	dataQualifiers = []string{
-		"cache", "continuation", "counter", "data", "end", "fence", "fencing", "first", "hash", "health", "idempotency", "last",
-		"leader", "lock", "max", "min", "page", "partition", "primary", "probe", "public", "range", "routing", "row", "shard",
-		"sort", "start",
+		"applied", "cache", "commit", "continuation", "counter", "data", "end", "fence", "fencing", "first", "hash", "health",
+		"idempotency", "index", "last", "leader", "lock", "max", "min", "page", "partition", "primary", "probe", "public", "range",
+		"routing", "row", "shard", "sort", "start", "term", "vote",
 	}
 	// attributeWords name a fact about a credential.
 	attributeWords = []string{
@@ -150,7 +150,7 @@ func IsCredential(name, value string) bool {
 }
 
 // MayBeData reports whether a setting that passes for a credential is also usual among a store's constants, fixtures and
-// dependencies, as "key": "account17", VOTE_KEY = "voted_for", "token": 41 and "cookie": "0.7.1" are. A caller drops such
+// dependencies, as "key": "account17", STATE_KEY = "hard_state", "token": 41 and "cookie": "0.7.1" are. A caller drops such
 // settings from a file that may have no bearing on the run.
 func MayBeData(setting Setting) bool {
 	name := strings.Join(wordsOf(setting.Name), "")

@@ -107,7 +107,26 @@ func scan(text string, s syntax) []Setting {
 	if s == configSyntax || s == commandSyntax && mayBeDocument(text) {
 		found = append(found, scanDocument(text)...)
 	}
-	return s.literals(found)
+	return withoutRowKeys(s.literals(found))
+}
+
+// rowKeysMin is the number of distinct values with the mere name "key" from which they are taken for a store's data.
+const rowKeysMin = 32
+
+// withoutRowKeys drops the settings named "key" if they are the keys of many rows, as in a file of fixtures.
+func withoutRowKeys(settings []Setting) []Setting {
+	isKey := func(s Setting) bool { return strings.EqualFold(s.Name, "key") }
+	keys := map[string]bool{}
+	for _, setting := range settings {
+		if isKey(setting) {
+			keys[setting.Value] = true
+		}
+	}
+
+	if len(keys) < rowKeysMin {
+		return settings
+	}
+	return slices.DeleteFunc(settings, isKey)
 }
 
 // scanLines returns the settings whose value directly follows their name.

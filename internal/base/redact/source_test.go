@@ -51,6 +51,8 @@ func TestTheOtherStringsOfAProgramAreNoCredentials(t *testing.T) {
 		`p := flags.StringP("password", "p", "", "the password to use")`,
 		`log.Info("login", slog.String("token", "expired"))`,
 		`request.add_header("Cookie", "; ".join(parts))`,
+		`TERM_KEY = b"currentTerm"`,
+		`VOTE_KEY = "raft_voted_for"`,
 		`token_ttl: str = "3600sec"`,
 		`if token: state = "ready"`,
 		`require_auth(request, "reader")`,
