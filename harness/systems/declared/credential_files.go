@@ -39,7 +39,9 @@ type usedFile struct {
 // searchPath adds the credentials in the file at path, which the named setting gives.
 func (f *credentialFinder) searchPath(setting, path string) {
 	f.secrets.values.Add(redact.ScanPath(setting, path)...)
-	if isBelow(f.folder, path) && !slices.Contains(f.named, path) {
+
+	isBelowFolder := checkout.Contains(f.folder, path) && filepath.Clean(path) != filepath.Clean(f.folder)
+	if isBelowFolder && !slices.Contains(f.named, path) {
 		f.named = append(f.named, path)
 	}
 }
@@ -49,7 +51,7 @@ func (f *credentialFinder) searchPath(setting, path string) {
 func (f *credentialFinder) searchUsedFiles() {
 	seen := map[string]bool{}
 	for _, path := range f.named {
-		seen[withoutLinks(path)] = true
+		seen[checkout.RealPath(path)] = true
 	}
 
 	filesLeft, bytesLeft := usedFilesMax, int64(usedTotalBytesMax)
@@ -77,31 +79,20 @@ func (f *credentialFinder) searchUsedFiles() {
 
 // filesUsedBy returns the small files in the description's folder that the given paths lead to, smallest first.
 func (f *credentialFinder) filesUsedBy(paths []string) (files []usedFile) {
-	folder := withoutLinks(f.folder)
+	folder := checkout.RealPath(f.folder)
 	for _, path := range paths {
 		for _, used := range usedPaths(path) {
 			info, err := os.Stat(used)
 			if err != nil || !info.Mode().IsRegular() || info.Size() > usedFileBytesMax {
 				continue
 			}
-			if target := withoutLinks(used); isBelow(folder, target) {
+			if target := checkout.RealPath(used); checkout.Contains(folder, target) {
 				files = append(files, usedFile{used, target, info.Size()})
 			}
 		}
 	}
 	slices.SortStableFunc(files, func(a, b usedFile) int { return cmp.Compare(a.size, b.size) })
 	return files
-}
-
-// withoutLinks returns the absolute path to which path leads, or "" if it leads nowhere.
-func withoutLinks(path string) string {
-	target, _ := filepath.EvalSymlinks(checkout.Absolute(path))
-	return target
-}
-
-func isBelow(folder, path string) bool {
-	relative, err := filepath.Rel(folder, path)
-	return err == nil && relative != "." && filepath.IsLocal(relative)
 }
 
 // usedPaths returns the paths of the programs and configuration files that a folder holds, or that a file may mention

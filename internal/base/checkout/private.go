@@ -22,9 +22,9 @@ func IsPrivate(path, project string) bool {
 		return true
 	}
 
-	file := realPath(path)
+	file := RealPath(path)
 	if project != "" {
-		project = realPath(project)
+		project = RealPath(project)
 	}
 	for folder := filepath.Dir(file); folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
 		if !IsWithin(project, folder) && lacksPermission(folder, othersEnter) {
@@ -39,8 +39,8 @@ func lacksPermission(path string, permission os.FileMode) bool {
 	return err == nil && info.Mode()&permission == 0
 }
 
-// realPath returns the absolute form of path without symbolic links, or "" if there is no such file.
-func realPath(path string) string {
+// RealPath returns the absolute form of path without symbolic links, or "" if there is no such file.
+func RealPath(path string) string {
 	// filepath.Abs would cancel a ".." against a link in the name of the working directory.
 	if !filepath.IsAbs(path) {
 		path = Absolute(".") + string(filepath.Separator) + path
