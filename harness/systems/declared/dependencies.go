@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/redact"
 )
 
 // This file finds the programs and files that a description depends on, so that a run can record what is
@@ -90,14 +90,11 @@ func (d *Description) Beside(name string) ([]byte, error) {
 	}
 
 	text, err := os.ReadFile(d.path(name))
-	if HoldsPrivateKey(text) {
+	if redact.HoldsPrivateKey(text) {
 		return nil, fmt.Errorf("%s holds a private key", name)
 	}
 	return text, err
 }
-
-// HoldsPrivateKey reports whether the content of a file has a private key in the PEM format.
-func HoldsPrivateKey(content []byte) bool { return bytes.Contains(content, []byte("PRIVATE KEY-----")) }
 
 // ClientFiles returns the paths of the files that were read for the clients: certificates, their key, and .proto files
 // with their imports.

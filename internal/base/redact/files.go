@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,8 +44,8 @@ func ScanFile(name, content string) []Setting {
 	return scan(content, configSyntax)
 }
 
-// fileBytesMax is the size of the largest file that is taken for a configuration or a script.
-const fileBytesMax = 1 << 20
+// FileBytesMax is the size of the largest file that is taken for a configuration or a script.
+const FileBytesMax = 1 << 20
 
 // ScanPath is [ScanFile] for the file at path, which the named setting gives. It returns nil unless that is a text file
 // which can be read.
@@ -63,7 +64,7 @@ func ScanPath(setting, path string) []Setting {
 // ReadText returns the content of the file at path, or "" unless that is a small text file which can be read.
 func ReadText(path string) string {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > fileBytesMax {
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > FileBytesMax {
 		return ""
 	}
 	content, err := os.ReadFile(path)
@@ -72,3 +73,6 @@ func ReadText(path string) string {
 	}
 	return string(content)
 }
+
+// HoldsPrivateKey reports whether the content of a file has a private key in the PEM format.
+func HoldsPrivateKey(content []byte) bool { return bytes.Contains(content, []byte("PRIVATE KEY-----")) }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 
+	"senkei/internal/base/redact"
 	"senkei/internal/check/diskloss"
 )
 
@@ -178,7 +179,7 @@ func (c *Copy) copySparse(ctx context.Context, to *os.File, from io.Reader, size
 		case err != nil || bytes.Equal(chunk, zeros[:len(chunk)]):
 		case written+int64(len(chunk)) > c.room:
 			err = errTooLarge
-		case c.withheld.Secrets.OccursIn(window) || bytes.Contains(window, []byte("PRIVATE KEY-----")):
+		case c.withheld.Secrets.OccursIn(window) || redact.HoldsPrivateKey(window):
 			err = errSecret
 		case c.withheld.Secrets != nil && (hasCompressedStream(window) || at == 0 && beginsWithZlib(chunk)):
 			err = errCompressed

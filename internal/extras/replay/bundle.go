@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"senkei/harness/reproduce"
-	"senkei/harness/systems/declared"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/redact"
 	"senkei/internal/extras/shrink"
@@ -127,7 +126,7 @@ func reasonToOmit(path string, secrets *redact.Redactor) string {
 	switch {
 	case err != nil:
 		return "it cannot be read"
-	case secrets.OccursIn(content), declared.HoldsPrivateKey(content):
+	case secrets.OccursIn(content), redact.HoldsPrivateKey(content):
 		return reasonCredential
 	case !isSearchable(content) && !isProgram(content): // a program is bundled, like that of --binary
 		return "it cannot be searched for credentials"
@@ -137,7 +136,7 @@ func reasonToOmit(path string, secrets *redact.Redactor) string {
 
 // isSearchable reports whether a file is one in which [redact.ScanPath] looks for credentials: a text of at most 1 MiB.
 func isSearchable(content []byte) bool {
-	return len(content) <= 1<<20 && utf8.Valid(content) && !slices.Contains(content, 0)
+	return len(content) <= redact.FileBytesMax && utf8.Valid(content) && !slices.Contains(content, 0)
 }
 
 // isProgram reports whether a file is an executable of Linux, macOS or Windows. Its mode cannot tell, because some file
