@@ -3,6 +3,7 @@ package redact
 import (
 	"regexp"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -59,11 +60,15 @@ var programIdioms = compileIdioms(
 
 // compileIdioms compiles patterns in which a space stands for any white space. The group "name" captures the name of a
 // setting, which is "password" without that group. "value" captures a string literal, and "text" a value without quotes.
-func compileIdioms(patterns ...string) (idioms []*regexp.Regexp) {
-	for _, pattern := range patterns {
-		idioms = append(idioms, regexp.MustCompile(idiomParts.Replace(pattern)))
-	}
-	return idioms
+//
+// It compiles them at their first use, because commands such as "senkei check" scan nothing.
+func compileIdioms(patterns ...string) func() []*regexp.Regexp {
+	return sync.OnceValue(func() (idioms []*regexp.Regexp) {
+		for _, pattern := range patterns {
+			idioms = append(idioms, regexp.MustCompile(idiomParts.Replace(pattern)))
+		}
+		return idioms
+	})
 }
 
 // scanIdioms returns the settings that the idioms match in text.

@@ -98,11 +98,11 @@ func scanWords(args []string) (found []Setting) {
 func isSettingName(word string) bool { return settingName.FindString(word) == word }
 
 func scan(text string, s syntax) []Setting {
-	found := slices.Concat(scanLines(text, s), scanIdioms(fileIdioms, text))
+	found := slices.Concat(scanLines(text, s), scanIdioms(fileIdioms(), text))
 	if s == configSyntax {
 		found = append(found, scanTables(text)...)
 	} else {
-		found = append(found, slices.DeleteFunc(scanIdioms(programIdioms, text), isDefaultOfData)...)
+		found = append(found, slices.DeleteFunc(scanIdioms(programIdioms(), text), isDefaultOfData)...)
 	}
 	if s == configSyntax || s == commandSyntax && mayBeDocument(text) {
 		found = append(found, scanDocument(text)...)

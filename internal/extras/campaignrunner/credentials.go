@@ -41,7 +41,7 @@ func exportOverrides(name string, overrides []string) error {
 	return system.Description.ExportSecrets(overrides)
 }
 
-// rewriteValues passes all values of a flag in args to rewrite, and puts them back in their places.
+// rewriteValues passes all values of a flag in args to rewrite, if there are any, and puts them back in their places.
 func rewriteValues(args []string, flag string, rewrite func(values []string) error) error {
 	var places []int
 	var prefixes, values []string
@@ -53,6 +53,9 @@ func rewriteValues(args []string, flag string, rewrite func(values []string) err
 		}
 	}
 
+	if len(values) == 0 {
+		return nil
+	}
 	if err := rewrite(values); err != nil {
 		return err
 	}
