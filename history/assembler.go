@@ -146,8 +146,7 @@ func (a *Assembler) Add(line int, e Event) error { return a.submit(line, &e) }
 func (a *Assembler) submit(line int, e *Event) error {
 	mustBuffer := a.options.Order != AsIs || a.isKafka
 	if a.options.Each != nil {
-		rewritesHistory := a.options.Gaps || a.options.Initial != Absent
-		if mustBuffer || rewritesHistory || e.Process == nil {
+		if mustBuffer || a.options.Gaps || e.Process == nil {
 			return ErrNotStreamed
 		}
 	}
@@ -428,7 +427,7 @@ func (a *Assembler) History() (History, error) {
 		h.Notes = append(h.Notes, fmt.Sprintf("Clients that went on after an operation of unknown outcome count as "+
 			"new processes from there, because that operation may still take effect: %d.", a.successorCount))
 	}
-	return a.options.applyInitial(h), nil
+	return h, nil
 }
 
 // postprocess makes the changes that depend on the whole history, such as merging statements into

@@ -44,11 +44,6 @@ type Options struct {
 	// caller adds each operation's Op.ID as a key. The reader then sets the key's value to the line of the
 	// operation's invocation.
 	Lines map[int]int
-	// Initial is a value that is written to each key before all other operations. Absent means that nothing is written.
-	// Initial cannot be combined with Each.
-	//
-	// Deprecated: Use [Initial.Written], or give the checker an [Initial].
-	Initial Value
 	// Origins, if set, makes the reader record the line numbers of each operation in History.Origins.
 	Origins bool
 	// Untimed, if set, makes the reader accept a file that records only the completions of transactions.

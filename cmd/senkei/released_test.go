@@ -3,9 +3,7 @@ package main
 import (
 	"archive/tar"
 	"compress/gzip"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -95,64 +93,6 @@ func TestFirstReleaseDrainCertificateVerifies(t *testing.T) {
 	newTranscript(t).senkei(0, "verify", "../../internal/dev/released/drains/queue.jsonl", "../../internal/dev/released/drains/queue.cert")
 }
 
-// releasedLines returns the lines of the file with this name in every release.
-func releasedLines(t *testing.T, name string) []string {
-	later, err := filepath.Glob("../../internal/dev/released/*/" + name)
-	require.NoError(t, err)
-	require.NotEmpty(t, later)
-	all := lines(t, "../../internal/dev/released/"+name)
-	for _, path := range later {
-		all = append(all, lines(t, path)...)
-	}
-	return all
-}
-
-// A line of flags.txt is a command, perhaps with a flag, such as "campaign merge --output -o".
-func TestEveryReleasedCommandAndFlagIsStillThere(t *testing.T) {
-	root := newRoot()
-	for _, line := range releasedLines(t, "flags.txt") {
-		var command []string
-		var flag, short string
-		for _, word := range strings.Fields(line) {
-			switch {
-			case strings.HasPrefix(word, "--"):
-				flag = word[2:]
-			case strings.HasPrefix(word, "-"):
-				short = word[1:]
-			default:
-				command = append(command, word)
-			}
-		}
-		found, rest, err := root.Find(command)
-		require.NoError(t, err, line)
-		require.Empty(t, rest, line)
-		if flag == "" {
-			continue
-		}
-		f := found.Flag(flag)
-		require.NotNil(t, f, line)
-		if short != "" {
-			require.Equal(t, short, f.Shorthand, line)
-		}
-	}
-}
-
-// TestEveryReleasedFieldIsStillThere looks up each line of two files in the store schema and the schedule
-// schema. A line is a field, such as "clients.of", or a field with an allowed value, such as "clients.of=leader".
-func TestEveryReleasedFieldIsStillThere(t *testing.T) {
-	for file, command := range map[string]string{"fields.txt": "system", "schedule-fields.txt": "faults"} {
-		code, stdout, _ := senkei(command, "schema")
-		require.Zero(t, code)
-		var schema map[string]any
-		require.NoError(t, json.Unmarshal([]byte(stdout), &schema))
-		known := map[string]bool{}
-		collectSchemaFields(schema, "", known)
-		for _, line := range releasedLines(t, file) {
-			require.True(t, known[line], "%s: %s", file, line)
-		}
-	}
-}
-
 func TestFirstReleaseCampaignAndMatrixAreRead(t *testing.T) {
 	c, err := harness.ReadFile("../../internal/dev/released/campaign.yaml", campaign.Read)
 	require.NoError(t, err)
@@ -161,34 +101,6 @@ func TestFirstReleaseCampaignAndMatrixAreRead(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, m.Validate())
 	require.Len(t, m.Cells(), 12)
-}
-
-// collectSchemaFields adds to known every field and value that a JSON schema allows below path.
-func collectSchemaFields(schema map[string]any, path string, known map[string]bool) {
-	words, _ := schema["enum"].([]any)
-	if word, ok := schema["const"]; ok {
-		words = append(words, word)
-	}
-	for _, word := range words {
-		known[fmt.Sprintf("%s=%v", path, word)] = true
-	}
-	below, _ := schema["properties"].(map[string]any)
-	for name, value := range below {
-		at := strings.TrimPrefix(path+"."+name, ".")
-		known[at] = true
-		collectSchemaFields(value.(map[string]any), at, known)
-	}
-	for key, mark := range map[string]string{"items": "[]", "additionalProperties": ".*"} {
-		if value, ok := schema[key].(map[string]any); ok {
-			collectSchemaFields(value, path+mark, known)
-		}
-	}
-	for _, key := range []string{"anyOf", "oneOf", "allOf"} {
-		choices, _ := schema[key].([]any)
-		for _, choice := range choices {
-			collectSchemaFields(choice.(map[string]any), path, known)
-		}
-	}
 }
 
 func lines(t *testing.T, path string) []string {

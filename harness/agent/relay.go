@@ -107,9 +107,6 @@ func serveDial(ctx context.Context, near net.Conn) {
 // stream, and dials the connections' destinations.
 type Relay struct {
 	session *yamux.Session
-	ctx     context.Context
-	cancel  context.CancelFunc
-	running sync.WaitGroup
 }
 
 // NewRelay returns a relay over a stream whose other end is served by ServeRelay.
@@ -118,9 +115,7 @@ func NewRelay(stream io.ReadWriteCloser) (*Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Relay{session: session}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
-	return r, nil
+	return &Relay{session: session}, nil
 }
 
 // Dial makes the far end connect to a TCP address, and returns the connection once it is established. If the
@@ -165,40 +160,8 @@ func requestDial(conn net.Conn, to string) error {
 	}
 }
 
-// Listen opens a local port and returns its address. For each connection to that port, the far end of the
-// relay dials the address "to".
-//
-// Deprecated: The port accepts connections even if their destination refuses them. Use [Relay.Dial].
-func (r *Relay) Listen(to string) (string, error) {
-	port, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	context.AfterFunc(r.ctx, func() { _ = port.Close() })
-	r.running.Go(func() {
-		for {
-			here, err := port.Accept()
-			if err != nil {
-				return // Close has closed the listener
-			}
-			r.running.Go(func() {
-				defer here.Close()
-				if there, err := r.Dial(r.ctx, to); err == nil {
-					duplex.Join(r.ctx, here, there)
-				}
-			})
-		}
-	})
-	return port.Addr().String(), nil
-}
-
 // HasEnded reports whether the stream has ended or the relay was closed. No dial can succeed after that.
 func (r *Relay) HasEnded() bool { return r.session.IsClosed() }
 
 // Close shuts down the relay and every connection that runs through it.
-func (r *Relay) Close() error {
-	r.cancel()
-	err := r.session.Close()
-	r.running.Wait()
-	return err
-}
+func (r *Relay) Close() error { return r.session.Close() }

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -26,28 +27,23 @@ func TestRelayForwardsConnections(t *testing.T) {
 		fmt.Fprint(w, size, err)
 	}))
 	t.Cleanup(server.Close)
-	here, err := relay.Listen(strings.TrimPrefix(server.URL, "http://"))
-	require.NoError(t, err)
-	closed := testport.Reserve(t)
-	nobody, err := relay.Listen(closed)
-	require.NoError(t, err)
 
-	client := &http.Client{Transport: &http.Transport{}}
+	dial := func(ctx context.Context, _, to string) (net.Conn, error) { return relay.Dial(ctx, to) }
+	client := &http.Client{Transport: &http.Transport{DialContext: dial}}
 	t.Cleanup(client.CloseIdleConnections)
 	for range 3 {
-		answer, err := client.Post("http://"+here, "", strings.NewReader(strings.Repeat("x", 1<<20)))
+		answer, err := client.Post(server.URL, "", strings.NewReader(strings.Repeat("x", 1<<20)))
 		require.NoError(t, err)
 		said, err := io.ReadAll(answer.Body)
 		require.NoError(t, err)
 		require.NoError(t, answer.Body.Close())
 		require.Equal(t, "1048576 <nil>", string(said))
 	}
-	_, err = client.Get("http://" + nobody)
-	require.Error(t, err)
-	_, err = relay.Dial(t.Context(), closed)
+
+	_, err = relay.Dial(t.Context(), testport.Reserve(t))
 	require.ErrorIs(t, err, syscall.ECONNREFUSED)
 	require.NoError(t, relay.Close())
 	require.NoError(t, <-served)
-	_, err = net.Dial("tcp", here)
+	_, err = relay.Dial(t.Context(), server.Listener.Addr().String())
 	require.Error(t, err)
 }

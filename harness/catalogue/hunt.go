@@ -15,9 +15,6 @@ import (
 	"senkei/workloads"
 )
 
-// Order and Result are the JSON input and output of the deprecated command catalogue/hunter, so their JSON names must
-// not change (see docs/compatibility.md).
-
 // An Order holds the parameters of [Hunt]: which bug to inject, which seeds to try, and when to stop searching.
 type Order struct {
 	Bug         string        `json:"bug"`

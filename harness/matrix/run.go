@@ -34,11 +34,6 @@ type Options struct {
 	// combination is number number out of total, counting from 1. reused is true if the outcome was
 	// saved by an earlier run. Calls are never concurrent.
 	Tell func(number, total int, o Outcome, reused bool)
-	// An optional callback that returns the reason why a cell cannot run, or nil. A cell that cannot run gets
-	// the status NotOffered.
-	//
-	// Deprecated: Return an Outcome with the status NotOffered from Execute.
-	Lacks func(ctx context.Context, c Cell) error
 }
 
 // Run runs the matrix's cells in order, and returns their outcomes.
@@ -99,9 +94,6 @@ func (o Options) loadOrRun(ctx context.Context, c Cell, args []string) (outcome 
 }
 
 func (o Options) execute(ctx context.Context, c Cell, args []string) Outcome {
-	if outcome, unsupported := o.checkUnsupported(ctx, c, args); unsupported {
-		return outcome
-	}
 	began, store := time.Now(), filepath.Join(o.Dir, "runs", c.id())
 	outcome := o.Execute(ctx, args, store)
 	outcome.Took = harness.Duration(time.Since(began).Round(time.Second))

@@ -1,9 +1,7 @@
 package formats
 
 import (
-	"fmt"
 	"io"
-	"os"
 	"regexp"
 
 	"senkei/history"
@@ -80,64 +78,4 @@ func (in *textStream) decodeTransactional(format *Transactional, o Options) (*Fi
 	h.Notes, h.Ignored = account.Notes, account.Ignored
 	return &File{Transactions: h, Account: account,
 		reload: func() (*File, error) { return &File{History: h.Recorded()}, nil }}, nil
-}
-
-// transactionHint matches text that suggests transactions, in any format: a list of micro-operations such as
-// [[:r 1 nil]], a field name such as txn_id, or the word commit.
-var transactionHint = regexp.MustCompile(`\[\s*\[\s*(?:"+:?|:)[A-Za-z]+["\s,]|(?i:\b(?:txn?|xid|transaction)(?:[_-]?id)?\b|\bcommit\b)`)
-
-// ReadTransactions returns the transactions of the file at path, as Load reads them. It returns nil and no
-// error if:
-//   - path is not a regular file;
-//   - the beginning of the file shows no sign of transactions; or
-//   - the file also holds operations that are not transactions.
-//
-// Deprecated: Use [Table.Load], and File.Transactions.
-func (t Table) ReadTransactions(path string, o Options) (*txn.History, error) {
-	if _, err := os.Stat(path); err != nil {
-		return nil, fmt.Errorf("read history: %w", err)
-	}
-	mayHoldAny := func(in *textStream) bool {
-		return in.transactionalFormat(o) != nil || transactionHint.MatchString(in.head)
-	}
-	if !headMatches(path, mayHoldAny) {
-		return nil, nil
-	}
-	o.Each = nil
-	f, err := t.Load(path, o)
-	if err != nil {
-		return nil, err
-	}
-	if f.Transactions != nil {
-		f.Transactions.Notes = f.Account.allNotes()
-	}
-	return f.Transactions, nil
-}
-
-// TransactionsAlone reports whether the format of the file at path can hold nothing but transactions, as is
-// true of Plume's and dbcop's. [ForTransactions] lists these formats. The result is false if path is not a
-// regular file.
-//
-// Deprecated: Use [Table.Load], and look at File.Account.Format.
-func TransactionsAlone(path string) bool {
-	return headMatches(path, func(in *textStream) bool { return in.transactionalFormat(Options{}) != nil })
-}
-
-// headMatches opens the file at path, and returns the result of calling test on its content. It returns
-// false if path is not a readable regular file.
-func headMatches(path string, test func(*textStream) bool) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // opening a pipe would wait for a writer
-		return false
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer file.Close()
-	in, err := openText(file, Options{})
-	if err != nil {
-		return false
-	}
-	defer in.Close()
-	return test(in)
 }

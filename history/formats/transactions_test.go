@@ -20,7 +20,11 @@ import (
 func transactions(t *testing.T, text []byte) (*txn.History, error) {
 	path := filepath.Join(t.TempDir(), "history")
 	require.NoError(t, os.WriteFile(path, text, 0o600))
-	return formats.All().ReadTransactions(path, formats.Options{})
+	f, err := formats.All().Load(path, formats.Options{})
+	if err != nil {
+		return nil, err
+	}
+	return f.Transactions, nil
 }
 
 const twoTransactions = `{"process":0,"type":"invoke","f":"txn","value":[["append","x",1]]}

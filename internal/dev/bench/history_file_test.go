@@ -43,8 +43,9 @@ func TestARecordingOfTransactionsReadsBackInEveryForm(t *testing.T) {
 		{Operations: 2000, Transactions: "registers", Blind: true}} {
 		path := filepath.Join(t.TempDir(), "history")
 		require.NoError(t, r.write(path))
-		h, err := formats.All().ReadTransactions(path, formats.Options{})
+		f, err := formats.All().Load(path, formats.Options{})
 		require.NoError(t, err)
+		h := f.Transactions
 		require.Len(t, h.Txns, 2000)
 		require.Equal(t, r.Transactions == "lists", h.Lists)
 	}

@@ -1,6 +1,0 @@
-package nemesis
-
-// ErrOtherwise is the former name of ErrProbeMismatch.
-//
-// Deprecated: Use [ErrProbeMismatch].
-var ErrOtherwise = ErrProbeMismatch
