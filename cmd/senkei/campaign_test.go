@@ -43,9 +43,9 @@ func facts(r campaign.Result) (all []campaign.Facts) {
 
 func TestMergedSharesEqualTheWholeCampaign(t *testing.T) {
 	chdirToCampaign(t)
-	whole, _ := newTranscript(t).senkei(cli.ExitInvalid, "campaign", "run", "c.yaml", "--out", "whole")
+	whole, _ := newTranscript(t).senkei(cli.ExitInvalid, "campaign", "run", "c.yaml", "--results", "whole")
 	for share, code := range map[string]int{"1/2": 0, "2/2": cli.ExitInvalid} {
-		got, stdout, stderr := senkei("campaign", "run", "c.yaml", "--shard", share, "--out", "part", "--jobs", "1")
+		got, stdout, stderr := senkei("campaign", "run", "c.yaml", "--shard", share, "--results", "part", "--jobs", "1")
 		require.Equal(t, code, got, stdout+stderr)
 	}
 	code, merged, stderr := senkei("campaign", "merge", "part/shards", "part/shards", "whole/shards/000002.json", "-o",
@@ -62,16 +62,16 @@ func TestMergedSharesEqualTheWholeCampaign(t *testing.T) {
 
 func TestInterruptedCampaignResumes(t *testing.T) {
 	chdirToCampaign(t)
-	senkei("campaign", "run", "c.yaml", "--out", "out", "--shard", "2/4")
+	senkei("campaign", "run", "c.yaml", "--results", "out", "--shard", "2/4")
 	before, err := os.ReadFile("out/shards/000002.json")
 	require.NoError(t, err)
-	code, _, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
+	code, _, stderr := senkei("campaign", "run", "c.yaml", "--results", "out")
 	require.Equal(t, cli.ExitInvalid, code, stderr)
 	after, err := os.ReadFile("out/shards/000002.json")
 	require.NoError(t, err)
 	require.Equal(t, string(before), string(after))
 	require.NoError(t, os.WriteFile("c.yaml", []byte(strings.Replace(smallCampaign, "1-24", "1-30", 1)), 0o644))
-	newTranscript(t).senkei(cli.ExitUsage, "campaign", "run", "c.yaml", "--out", "out")
+	newTranscript(t).senkei(cli.ExitUsage, "campaign", "run", "c.yaml", "--results", "out")
 }
 
 func TestEditedCampaignKeepsEarlierResults(t *testing.T) {
@@ -107,7 +107,7 @@ func TestMissedCanaryMakesACampaignBlind(t *testing.T) {
 		canary := "name: a\nsimulations: [{profile: calm, seeds: 1-2}]\ncanary: {profile: calm, bug: " +
 			"fsync-after-ack, seeds: 1-2, blind: " + blind + "}\n"
 		require.NoError(t, os.WriteFile(file, []byte(canary), 0o644))
-		code, stdout, stderr := senkei("campaign", "run", file, "--out", filepath.Join(dir, blind))
+		code, stdout, stderr := senkei("campaign", "run", file, "--results", filepath.Join(dir, blind))
 		require.Equal(t, want, code, stdout+stderr)
 		require.Equal(t, want != 0, strings.Contains(stdout, "BLIND"))
 	}
@@ -118,7 +118,7 @@ func TestCampaignRerunsStoredPlans(t *testing.T) {
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("c.yaml", []byte("name: again\ncorpus: ['"+regressions+"']\n"), 0o644))
-	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
+	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--results", "out")
 	require.Zero(t, code, stdout+stderr)
 	require.Positive(t, resultOf(t, "out/result.json").Done[0].Runs)
 	require.Contains(t, stdout, "proves no fix")
@@ -158,7 +158,7 @@ func TestAPodRunsTheShardOfItsIndex(t *testing.T) {
 	require.Contains(t, manifest, "completions: 3")
 	require.Contains(t, manifest, "- 1-3\n", "the numbers of the shards, of which each pod takes the one at its index")
 
-	code, _, stderr = senkei("campaign", "run", "c.yaml", "--out", "whole")
+	code, _, stderr = senkei("campaign", "run", "c.yaml", "--results", "whole")
 	require.Zero(t, code, stderr)
 	t.Setenv("SENKEI_CAMPAIGN", text)
 	t.Setenv("JOB_COMPLETION_INDEX", "1")
@@ -176,7 +176,7 @@ func TestAPodRunsTheShardOfItsIndex(t *testing.T) {
 
 func TestWallOverwritesOnlyAWall(t *testing.T) {
 	chdirToCampaign(t)
-	senkei("campaign", "run", "c.yaml", "--out", "out")
+	senkei("campaign", "run", "c.yaml", "--results", "out")
 	for range 2 {
 		code, stdout, stderr := senkei("campaign", "wall", "out/result.json", "-o", "wall.html")
 		require.Zero(t, code, stdout+stderr)
@@ -195,11 +195,11 @@ func TestCampaignRunsAShardAgainIfItsInputsChanged(t *testing.T) {
 	require.NoError(t, os.WriteFile("c.yaml", []byte(text), 0o644))
 	firstWrite := strings.Join(strings.SplitAfter(stale, "\n")[:2], "")
 	require.NoError(t, os.WriteFile("h.jsonl", []byte(firstWrite), 0o644))
-	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--out", "out")
+	code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--results", "out")
 	require.NotEqual(t, cli.ExitInvalid, code, stdout+stderr)
 	require.FileExists(t, "out/shards/000001.json")
 	require.NoError(t, os.WriteFile("h.jsonl", []byte(stale), 0o644))
-	code, stdout, stderr = senkei("campaign", "run", "c.yaml", "--out", "out")
+	code, stdout, stderr = senkei("campaign", "run", "c.yaml", "--results", "out")
 	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 }
 

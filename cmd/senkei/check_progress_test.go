@@ -73,7 +73,7 @@ func TestCheckShowsProgressOnlyOnATerminal(t *testing.T) {
 
 func TestGaugeTracksFileAndRunChecks(t *testing.T) {
 	dir := t.TempDir()
-	code, _, stderr := senkei("run", "--runtime", "sim", "--time", "2s", "--nemesis", "none", "--seed", "1", "--store",
+	code, _, stderr := senkei("run", "--runtime", "sim", "--time", "2s", "--nemesis", "none", "--seed", "1", "--results",
 		dir)
 	require.Zero(t, code, stderr)
 	run, err := filepath.EvalSymlinks(dir + "/latest")
@@ -100,7 +100,7 @@ func TestVerdictIsPrintedOnAFullDisk(t *testing.T) {
 		t.Skipf("no small disk can be mounted here: %v", err)
 	}
 	defer func() { require.NoError(t, unix.Unmount(store, 0)) }()
-	code, _, stderr := senkei("run", "--runtime", "sim", "--time", "2s", "--nemesis", "none", "--seed", "1", "--store",
+	code, _, stderr := senkei("run", "--runtime", "sim", "--time", "2s", "--nemesis", "none", "--seed", "1", "--results",
 		store)
 	require.Zero(t, code, stderr)
 	before, err := os.ReadFile(store + "/latest/result.json")
@@ -129,7 +129,7 @@ func TestJSONOfShrinkIsNotWrapped(t *testing.T) {
 	require.NoError(t, unix.IoctlSetWinsize(int(screen.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: 40}))
 
 	// The seed fails because the checker has no time.
-	args := []string{"shrink", "1", "--check-time=1ns", "--runs=1", "--json", "--store", t.TempDir()}
+	args := []string{"shrink", "1", "--check-time=1ns", "--runs=1", "--json", "--results", t.TempDir()}
 	var errs strings.Builder
 	require.Zero(t, execute(t.Context(), args, screen, &errs), errs.String())
 

@@ -25,7 +25,7 @@ import (
 func requireCheckAgrees(t *testing.T, command []string, nodeArgs ...string) string {
 	t.Helper()
 	store := t.TempDir()
-	command = append(command, "--json", "--seed", "1", "--store", store)
+	command = append(command, "--json", "--seed", "1", "--results", store)
 	code, ran, stderr := senkei(append(command, nodeArgs...)...)
 	require.Zero(t, code, ran+stderr)
 	run := filepath.Join(store, "latest")

@@ -12,7 +12,6 @@ import (
 	"senkei/cmd/senkei/internal/replaycmd"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/run/runcommand"
 )
 
 // A commandGroup is one section of "senkei help all".
@@ -68,7 +67,6 @@ func addCommands(root *cobra.Command) {
 		name := cli.SubcommandName(cmd)
 		cmd.Example = help.FormatExamples(help.Introductions[name].Examples)
 		cli.AddKnownFlag(cmd)
-		runcommand.AcceptAliases(cmd.Flags(), name)
 		if cmdline.TakesSystem(name) {
 			help.AddSystemArgument(cmd)
 		}

@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
+	"senkei/harness"
 	"senkei/harness/matrix"
 	"senkei/harness/simulation"
-	"senkei/internal/base/cmdline"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
@@ -49,7 +49,7 @@ func TestExampleSchedulesPassOnTheReferenceNode(t *testing.T) {
 	require.NotEmpty(t, paths)
 	for _, path := range paths {
 		code, stdout, stderr := senkei("run", "--runtime", "sim", "--schedule", path,
-			"--time", "20s", "--clients", "3", "--seed", "1", "--store", t.TempDir())
+			"--time", "20s", "--clients", "3", "--seed", "1", "--results", t.TempDir())
 		require.Zero(t, code, "%s\n%s%s", path, stdout, stderr)
 		require.Contains(t, stdout, "Faults: ", path)
 		require.NotContains(t, stdout, "skipped", path)
@@ -73,29 +73,24 @@ func TestCompletionOffersOnlySystemsThatExist(t *testing.T) {
 	for _, s := range systems.All() {
 		want += s.Name + "\n"
 	}
-	for command, flag := range map[string]string{"run": "--system", "matrix": "--systems"} {
-		_, stdout, _ := senkei("__complete", command, flag, "")
+	for _, command := range []string{"run", "matrix"} {
+		_, stdout, _ := senkei("__complete", command, "--system", "")
 		require.Equal(t, want+":0\n", stdout, "directive 0 lets the shell complete file names too")
 	}
 }
 
-func TestEveryAliasIsTheFlagItself(t *testing.T) {
-	root := newRoot()
-	for _, alias := range cmdline.Aliases {
-		for _, name := range alias.Commands {
-			cmd, _, err := root.Find(strings.Fields(name))
-			require.NoError(t, err)
-			require.NotNil(t, cmd.Flag(alias.Name), "%s --%s", name, alias.Name)
-			require.Same(t, cmd.Flag(alias.Name), cmd.Flag(alias.Old))
-		}
-	}
+func TestFailedRunIsRecordedInItsResults(t *testing.T) {
+	dir := t.TempDir()
+	senkei("run", "--bogus=1", "--results", dir)
+	require.FileExists(t, dir+"/latest"+runcommand.FailureSuffix)
 }
 
-func TestFailedRunIsRecordedUnderEitherFlagName(t *testing.T) {
-	for _, flag := range []string{"--results", "--store"} {
-		dir := t.TempDir()
-		senkei("run", "--bogus=1", flag, dir)
-		require.FileExists(t, dir+"/latest"+runcommand.FailureSuffix)
+func TestTheStoredNameOfASimulationIsNoRuntime(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, command := range []string{"run", "hunt", "replay 1", "system check etcd", "faults try", "matrix"} {
+		code, _, stderr := senkei(append(strings.Fields(command), "--runtime", harness.Virtual)...)
+		require.Equal(t, cli.ExitUsage, code, command)
+		require.Contains(t, stderr, "choose one of auto, docker, local, sim", command)
 	}
 }
 
@@ -139,7 +134,7 @@ func TestMistakesNameTheRightCommand(t *testing.T) {
 		s.senkei(cli.ExitUsage, strings.Fields(line)...)
 	}
 	for _, topic := range []string{"hermit", "partition", "init", "scheduls", "xyzzy"} {
-		s.senkei(0, "help", topic)
+		s.senkei(cli.ExitUsage, "help", topic)
 	}
 }
 

@@ -57,7 +57,7 @@ func TestNoFileHoldsACredential(t *testing.T) {
 	fail("sim", leakyStore, "--seeds=1-2", "--time=3s", "--schedule", in("kill.yaml"), "--junit", in("sim.xml"))
 	fail("hunt", leakyStore, "--runtime=sim", "--budget=20s", "--seed=1", "--junit", in("hunt.xml"))
 	fail("replay", local, "--tries=1")
-	s.run(0, "why", simulated, "--time=1h")
+	s.run(0, "why", simulated, "--budget=1h")
 	s.run(cli.ExitInvalid, "replay", simulated, "--seeds=2", "--save", in("scenario.yaml"))
 
 	// The other settings, and the evidence without credentials, stay as they are.

@@ -9,7 +9,6 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/internal/base/cmdline"
 	"senkei/internal/run/binaries"
 )
 
@@ -50,7 +49,7 @@ func setDemoDefaults(flags *pflag.FlagSet) error {
 		"clients":    "20",
 		"op-timeout": "500ms",
 	}
-	if cmdline.RuntimeName(flags.Lookup("runtime").Value.String()) == harness.Simulated {
+	if flags.Lookup("runtime").Value.String() == harness.Simulated {
 		delete(defaults, "fail-fast") // a simulation cannot stop early
 		delete(defaults, "discard")
 	}

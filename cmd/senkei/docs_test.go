@@ -131,7 +131,6 @@ func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 					name, _, _ = strings.Cut(strings.TrimRight(name, ",.;:)"), "=")
 					require.True(t, hasFlag(cmd, name), "%s: senkei %s: %s has no flag --%s",
 						path, line, cmd.CommandPath(), name)
-					require.Equal(t, cmd.Flag(name).Name, name, "%s: senkei %s uses a former name", path, line)
 					checked++
 				}
 			}

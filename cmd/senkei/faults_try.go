@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
+	"senkei/harness"
 	"senkei/harness/proving"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/extras/setupcheck"
@@ -52,6 +54,10 @@ func tryFaultsCommand() *cobra.Command {
 // run tries each fault on each runtime, and prints a row for each attempt. It returns an error if any attempt
 // fails.
 func (f *tryFlags) run(cmd *cobra.Command) error {
+	if slices.Contains(f.runtimes, harness.Virtual) {
+		return usage.Errorf("--runtime %q: choose one of %s", harness.Virtual, runtimes.Choices())
+	}
+
 	ctx := cmd.Context()
 	sys, err := f.ResolveSystem(ctx)
 	if err != nil {

@@ -105,7 +105,7 @@ func TestAStormThatIsKilledHealsCompletely(t *testing.T) {
 		runtime := runtimes[i%len(runtimes)]
 		containers := runtime == "docker"
 		run := exec.Command(binary, "run", "--runtime", runtime, "--nodes", "3", "--clients", "4", "--time", "20s",
-			"--profile", "storm", "--seed", fmt.Sprint(rng.Uint32()), "--store", t.TempDir())
+			"--profile", "storm", "--seed", fmt.Sprint(rng.Uint32()), "--results", t.TempDir())
 		require.NoError(t, run.Start())
 		after := time.Duration(rng.Int64N(int64(12 * time.Second)))
 		<-time.After(after)

@@ -88,7 +88,7 @@ func TestAKeptClusterSurvivesAHealInAnotherScope(t *testing.T) {
 			// The two nodes do not replicate, so the run soon stops at a violation.
 			run := exec.Command(binary, "run", "--system=testdata/gostore/gostore.yaml", "--nodes=2", "--keys=1",
 				"--ops-per-key=50", "--nemesis=none", "--rate=100", "--seed=1", "--fail-fast", "--runtime", runtime,
-				"--store", t.TempDir())
+				"--results", t.TempDir())
 			out, _ := run.CombinedOutput()
 			require.Contains(t, string(out), "Its nodes are still there")
 			kept := leftovers(t, run.Process.Pid, containers)
@@ -133,7 +133,7 @@ func builtSenkei(t *testing.T) string {
 // liveRun returns a command that runs local processes for a few seconds, and keeps its files under store.
 func liveRun(binary, store string) *exec.Cmd {
 	return exec.Command(binary, "run", "--runtime", "local", "--nodes", "3", "--clients", "4", "--time", "2s",
-		"--nemesis", "none", "--store", store)
+		"--nemesis", "none", "--results", store)
 }
 
 // requireJudged requires that the files of a killed run can be checked, if it had started.

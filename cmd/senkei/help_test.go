@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -15,7 +14,6 @@ import (
 	module "senkei"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
-	"senkei/internal/base/cmdline"
 )
 
 // helpText returns the output of "senkei help", which must fit the width.
@@ -55,11 +53,6 @@ func TestEveryHelpOpensWithExamplesThatParse(t *testing.T) {
 		text := helpText(t, name)
 		require.Regexp(t, `^.+\n\nExamples:\n  senkei `, text)
 		require.NotRegexp(t, `sim, virtual|runtime virtual`, text)
-		for _, alias := range cmdline.Aliases {
-			if slices.Contains(alias.Commands, name) {
-				require.NotRegexp(t, "--"+alias.Old+`[^\w-]`, text)
-			}
-		}
 		intro := help.Introductions[name]
 		if intro.Page != "" {
 			_, ok := help.ReadPage(intro.Page)

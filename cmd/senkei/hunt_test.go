@@ -35,7 +35,7 @@ func quarry(t *testing.T, bug string) []string {
 	testprogram.BuildIn(t, dir, "senkei/internal/extras/hunt/testdata/quarry")
 	return []string{
 		"--system", quarryDescription, "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
-		"--runtime", "local", "--seed", "1", "--store", filepath.Join(dir, "store"),
+		"--runtime", "local", "--seed", "1", "--results", filepath.Join(dir, "store"),
 	}
 }
 
@@ -83,7 +83,7 @@ func TestAHuntsBankIsDecidedAfterAnOutage(t *testing.T) {
 `)
 	opsPerKey := runsetup.DecidableOpsPerKey("bank", runsetup.DefaultOpsPerKey)
 	code, stdout, stderr := senkei("run", "--runtime=sim", "--workload=bank", "--nodes=3", "--rate=400", "--time=7s",
-		"--seed=1", "--ops-per-key", strconv.Itoa(opsPerKey), "--schedule", schedule, "--store", t.TempDir())
+		"--seed=1", "--ops-per-key", strconv.Itoa(opsPerKey), "--schedule", schedule, "--results", t.TempDir())
 	require.Zero(t, code, stdout+stderr)
 }
 

@@ -66,7 +66,7 @@ func TestCheckTimeIncludesReading(t *testing.T) {
 func TestInterruptedCheckKeepsTheEarlierResult(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := senkei("run", "--runtime", "sim", "--time", "2s", "--nemesis", "none", "--seed", "1",
-		"--store", dir)
+		"--results", dir)
 	require.Zero(t, code, stdout+stderr)
 	before, err := os.ReadFile(dir + "/latest/result.json")
 	require.NoError(t, err)
@@ -114,7 +114,7 @@ func TestInterruptedSweepPrintsItsTally(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	time.AfterFunc(300*time.Millisecond, interrupt)
 	var out, errs bytes.Buffer
-	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--store", t.TempDir()}, &out, &errs)
+	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--results", t.TempDir()}, &out, &errs)
 	require.Equal(t, cli.ExitUnknown, code, errs.String())
 	require.Regexp(t, `\nUNKNOWN: interrupted after \d+ of 1000000 runs\n`, out.String())
 	require.Contains(t, out.String(), "under way are neither counted nor kept")
@@ -124,7 +124,7 @@ func TestSweepWithoutAFinishedRunDoesNotSayThatNoneFailed(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var out, errs bytes.Buffer
-	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--store", t.TempDir()}, &out, &errs)
+	code := execute(ctx, []string{"sim", "--seeds", "1-1000000", "--results", t.TempDir()}, &out, &errs)
 	require.Equal(t, cli.ExitUnknown, code, errs.String())
 	require.Contains(t, out.String(), ": none finished\n")
 }
@@ -214,9 +214,9 @@ func TestInterruptedCommandsPrintASummary(t *testing.T) {
 	t.Chdir(root)
 	for _, args := range [][]string{
 		{"bugs", "find"},
-		{"campaign", "run", dir + "/c.yaml", "--out", dir + "/out"},
+		{"campaign", "run", dir + "/c.yaml", "--results", dir + "/out"},
 		{"faults", "try", "--runtime", "sim"},
-		{"matrix", "--runtimes", "sim", "--store", dir},
+		{"matrix", "--runtimes", "sim", "--results", dir},
 	} {
 		var out, errs bytes.Buffer
 		require.Equal(t, cli.ExitUnknown, execute(interrupted, args, &out, &errs), "%v: %s", args, errs.String())
@@ -225,7 +225,7 @@ func TestInterruptedCommandsPrintASummary(t *testing.T) {
 }
 
 func TestInterruptedCommandRemovesItsNodes(t *testing.T) {
-	try := exec.Command(builtSenkei(t), "faults", "try", "--runtime", "local", "--fault", "pause")
+	try := exec.Command(builtSenkei(t), "faults", "try", "--runtime", "local", "--nemesis", "pause")
 	require.NoError(t, try.Start())
 	require.Eventually(t, func() bool { return len(leftovers(t, try.Process.Pid, false)) > 3 }, time.Minute,
 		50*time.Millisecond, "nodes start")

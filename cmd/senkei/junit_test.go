@@ -67,7 +67,7 @@ func TestSummaryNamesTheErrorOfTheLastRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	summaryAfter := func(want int, flags ...string) string {
 		code, _, stderr := senkei(append(strings.Fields("run --runtime sim --time 500ms --nemesis none --seed 1"),
-			append(flags, "--store", "runs")...)...)
+			append(flags, "--results", "runs")...)...)
 		require.Equal(t, want, code, stderr)
 		_, summary, _ := senkei("view", "--markdown", "runs/latest")
 		return summary

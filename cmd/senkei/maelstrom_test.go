@@ -75,7 +75,7 @@ func TestAMaelstromRunCanBeCheckedAndViewed(t *testing.T) {
 		require.Contains(t, stdout, "Messages per operation: 0.00")
 		require.Contains(t, stdout, "--workload unique-ids --seed 1 -- 42")
 	}
-	code, _, stderr := senkei("run", "--replay", filepath.Join("store", "latest"))
+	code, _, stderr := senkei("replay", filepath.Join("store", "latest"))
 	require.Equal(t, cli.ExitUsage, code)
 	require.Contains(t, stderr, "senkei maelstrom test")
 }

@@ -77,7 +77,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 		{"run", "--colour"},
 		{"explore", "--depth", "0"},
 		{"explore", "--nodes", "1"},
-		{"explore", "--time", "-1s"},
+		{"explore", "--budget", "-1s"},
 		{"explore", "--memory", "0"},
 		{"sim", "--seeds", "9-3"},
 		{"sim", "--seeds", "many"},
@@ -87,7 +87,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 		{"replay"},
 		{"replay", "nowhere.json"},
 		{"replay", "mine.yml"},
-		{"shrink", "1", "--time", "0s"},
+		{"shrink", "1", "--budget", "0s"},
 		{"shrink", "1", "--profile", "calm"},
 		{"run", "--runtime", "sim", "--node-arg=--snapshot-margin=5"},
 		{"check"},
@@ -103,7 +103,7 @@ func TestBadArgumentsExit254(t *testing.T) {
 		{"convert", "-"}, // stdin is a device in tests
 		{"view", "nowhere"},
 		{"compose", "--nodes", "10"},
-		{"compose", "--file", "mine.yml"},
+		{"compose", "--output", "mine.yml"},
 	} {
 		_, stderr := s.senkei(cli.ExitUsage, args...)
 		require.NotEmpty(t, stderr)
@@ -219,7 +219,7 @@ func TestRunCanBeViewedAndRechecked(t *testing.T) {
 	testlevel.Slow(t, testlevel.Cluster)
 	store := t.TempDir()
 	code, stdout, stderr := senkei("run", "--runtime", "local", "--nodes", "3", "--time", "2s", "--nemesis", "none",
-		"--seed", "7", "--store", store)
+		"--seed", "7", "--results", store)
 	require.Zero(t, code, stdout+stderr)
 	latest := filepath.Join(store, "latest")
 	for _, file := range []string{

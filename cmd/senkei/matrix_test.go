@@ -22,7 +22,7 @@ func TestMatrixSkipsUnsupportedCellsAndResumes(t *testing.T) {
 				"sim]\ntime: 2s\n"), 0o600))
 	junit := filepath.Join(t.TempDir(), "junit.xml")
 	command := func() *exec.Cmd {
-		return exec.Command(binary, "matrix", file, "--store", t.TempDir(), "--argument=--nodes=3", "--junit", junit)
+		return exec.Command(binary, "matrix", file, "--results", t.TempDir(), "--argument=--nodes=3", "--junit", junit)
 	}
 	cmd := command()
 	store := cmd.Args[4]
@@ -48,7 +48,7 @@ func TestMatrixRejectsUnknownNamesUpFront(t *testing.T) {
 	require.NoError(t, os.WriteFile("m.yaml", []byte("systems: [node]\nworkload: register\n"), 0o600))
 	s := newTranscript(t)
 	for _, args := range [][]string{
-		{"--systems", "oracle", "--seeds", "1"}, {"--faults", "none", "--faults", "fire"}, {"--seeds", "9-3"}, {"m.yaml"}, {"none.yaml"}, {"--junit", "m.yaml"},
+		{"--system", "oracle", "--seeds", "1"}, {"--nemesis", "none", "--nemesis", "fire"}, {"--seeds", "9-3"}, {"m.yaml"}, {"none.yaml"}, {"--junit", "m.yaml"},
 	} {
 		s.senkei(cli.ExitUsage, append([]string{"matrix"}, args...)...)
 	}
@@ -79,7 +79,7 @@ HTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "store.yaml"), []byte(description), 0o600))
 	runWith := func(script string) (code int, output string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "server.py"), []byte(script), 0o600))
-		cmd := exec.Command(binary, "matrix", "--systems", "store.yaml", "--runtimes", "local", "--faults", "none",
+		cmd := exec.Command(binary, "matrix", "--system", "store.yaml", "--runtime", "local", "--nemesis", "none",
 			"--time", "1s")
 		cmd.Dir = dir
 		out, _ := cmd.CombinedOutput()

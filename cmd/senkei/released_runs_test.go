@@ -108,7 +108,7 @@ func TestReleasedFailuresAreReplayed(t *testing.T) {
 		{"097ec62b", "node", "replay store/sim/write-1/failure.json", "repeated exactly", needsPython},
 		{"251c4b5a", "node", "replay store/sim/swarm-1/failure.json", "repeated exactly", needsPython},
 		{"29bf01fb", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
-		{"29bf01fb", ".", "run --replay runs/hunted --tries 1", "came back", needsSimulation},
+		{"29bf01fb", ".", "replay runs/hunted --tries 1", "came back", needsSimulation},
 		{"079ccbc7", ".", "replay scenario.yaml --seeds 3", "this build has the failure", needsSimulation},
 		{"ac84d271", ".", "replay runs/simulated-lost", "INVALID", needsSimulation},
 		{"1079166e", ".", "replay runs/explained", "INVALID", needsSimulation},

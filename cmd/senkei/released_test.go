@@ -76,10 +76,10 @@ func TestFilesOfTheFirstReleaseStillOpen(t *testing.T) {
 	}
 	// The output of these commands depends on the current node.
 	for _, args := range [][]string{
-		{"replay", "plans/sequence-stale.json", "--store", "again"},
-		{"sim", "--seeds", "1-4", "--jobs", "1", "--corpus", "plans", "--store", "again"},
+		{"replay", "plans/sequence-stale.json", "--results", "again"},
+		{"sim", "--seeds", "1-4", "--jobs", "1", "--corpus", "plans", "--results", "again"},
 		{
-			"matrix", "matrix.yaml", "--store", "matrix", "--argument=--clients=3", "--argument=--rate=40",
+			"matrix", "matrix.yaml", "--results", "matrix", "--argument=--clients=3", "--argument=--rate=40",
 			"--argument=--nodes=3",
 		},
 	} {

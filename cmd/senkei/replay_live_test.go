@@ -32,7 +32,7 @@ func TestLiveViolationReplaysAndShrinksToABundle(t *testing.T) {
 	require.Equal(t, cli.ExitInvalid, code, out)
 	found, err := filepath.EvalSymlinks(filepath.Join(store, "latest"))
 	require.NoError(t, err)
-	code, out = runProgram(t, ".", binary, "run", "--replay", filepath.Join(store, "latest"), "--tries", "2", "--results", store)
+	code, out = runProgram(t, ".", binary, "replay", filepath.Join(store, "latest"), "--tries", "2", "--results", store)
 	require.Equal(t, cli.ExitInvalid, code, out)
 	require.FileExists(t, filepath.Join(found, "replays.json"),
 		"the count is of the run that was found, not of the latest")

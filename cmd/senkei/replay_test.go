@@ -59,9 +59,9 @@ func TestEveryKindOfRunOpensInAnotherCheckout(t *testing.T) {
 	}{
 		{"live", run + forget + " --runtime local", 1, 1, 2, "came back in 1 of 1"},
 		{"live and valid", run + " --runtime local", 0, 0, 254, "0 of 1 tries found a violation"},
-		{"hunted", "hunt --runtime local --time 30s --seed 1 --system gostore-misread.yaml", 1, 1, 2, "came back in 1 of 1"},
+		{"hunted", "hunt --runtime local --budget 30s --seed 1 --system gostore-misread.yaml", 1, 1, 2, "came back in 1 of 1"},
 		{"simulated", run + forget + " --runtime sim", 1, 1, 0, exact},
-		{"simulated seed", "sim --system gostore.yaml --time 15s --rate 20 --stop-at-first --jobs 1" + forget, 1, 1, 0, exact},
+		{"simulated seed", "sim --system gostore.yaml --time 15s --rate 20 --fail-fast --jobs 1" + forget, 1, 1, 0, exact},
 		{"planned", "sim --node python3\tfirst.py --nodes 2 --profile write --seeds 1-20", 1, 1, 0, exact},
 		{"planned and valid", "replay 1 --profile calm", 0, 0, 254, exact},
 		{"reference", "run --runtime sim --seed 1 --time 8s --rate 200 --schedule unmet.yaml", 1, 1, 254, exact},
@@ -97,7 +97,7 @@ func TestEveryKindOfRunOpensInAnotherCheckout(t *testing.T) {
 				require.Contains(t, out, "Building gostore from "+second)
 			}
 			if c.says == exact {
-				stdout, _ := exits(c.replay, "run", "--replay", copied, "--json")
+				stdout, _ := exits(c.replay, "replay", copied, "--json")
 				require.True(t, json.Valid([]byte(stdout)), stdout)
 			}
 			if stdout, _ := exits(c.shrink, "shrink", copied, "--runs=1", "--json"); c.shrink != cli.ExitUsage {
@@ -116,7 +116,7 @@ func TestAnInterruptedSimulationKeepsItsLogs(t *testing.T) {
 	go func() {
 		defer interrupt()
 		code <- execute(ctx, []string{
-			"run", "--runtime=sim", "--system", goStore, "--seed=1", "--time=1h", "--nemesis=kill", "--store", s.store,
+			"run", "--runtime=sim", "--system", goStore, "--seed=1", "--time=1h", "--nemesis=kill", "--results", s.store,
 		}, io.Discard, io.Discard)
 	}()
 	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {

@@ -75,7 +75,7 @@ func (s *runningStore) path(name string) string { return filepath.Join(s.folder,
 // run tests the store, and returns the output with whitespace collapsed.
 func (s *runningStore) run(args ...string) (code int, output string) {
 	code, stdout, stderr := senkei(append([]string{
-		"run", "--system", s.path("live.yaml"), "--store", s.path("store"), "--time", "1s", "--seed", "1",
+		"run", "--system", s.path("live.yaml"), "--results", s.path("store"), "--time", "1s", "--seed", "1",
 	}, args...)...)
 	return code, strings.Join(strings.Fields(stdout+stderr), " ")
 }

@@ -18,7 +18,7 @@ func TestDiskFaultsReachAllDataOfAService(t *testing.T) {
 		require.NoError(t, os.WriteFile(in("override.yaml"), []byte(override), 0o644))
 		schedule := "[{at: 1s, for: 500ms, fault: power, targets: [db_2]}]"
 		require.NoError(t, os.WriteFile(in("power.yaml"), []byte(schedule), 0o644))
-		code, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--store", in("runs"),
+		code, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--results", in("runs"),
 			"--compose", in("compose.yaml"), "--compose", in("override.yaml"), "--compose-data", data,
 			"--schedule", in("power.yaml"), "--time", "2s", "--rate", "50")
 		return code, stdout + stderr

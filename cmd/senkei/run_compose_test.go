@@ -39,7 +39,7 @@ func TestComposeServicesAreTested(t *testing.T) {
 		require.NoError(t, os.WriteFile(in("override.yaml"), []byte(override), 0o644))
 
 		args := []string{
-			"run", "--system", in("system.yaml"), "--store", in("runs"),
+			"run", "--system", in("system.yaml"), "--results", in("runs"),
 			"--compose", in("compose.yaml"), "--compose", in("override.yaml"),
 			"--keys", "8", "--ops-per-key", "10000", "--op-timeout", "30s",
 		}
@@ -116,7 +116,7 @@ func TestComposeNeedsAStoreAndDocker(t *testing.T) {
 		"need --compose FILE": {"--system", "etcd", "--compose-port", "1"},
 		"the services are":    {"--system", "etcd", "--compose", "testdata/compose", "--compose-nodes", "db"},
 	} {
-		code, _, stderr := senkei(append([]string{"run", "--store", t.TempDir()}, args...)...)
+		code, _, stderr := senkei(append([]string{"run", "--results", t.TempDir()}, args...)...)
 		require.Equal(t, 254, code, stderr)
 		require.Contains(t, stderr, want)
 	}

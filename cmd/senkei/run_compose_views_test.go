@@ -45,7 +45,7 @@ func TestContainersSeeWhatTheySeeUnderCompose(t *testing.T) {
 		path := filepath.Join(store, "Dockerfile")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 		inProject("docker", "build", "--tag", name, "--file", path, ".")
-		_, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--store", store,
+		_, stdout, stderr := senkei("run", "--system", in("system.yaml"), "--results", store,
 			"--compose-port", "7080", "--nemesis", "none", "--time", "200ms", "--rate", "20")
 		require.Contains(t, stdout, "driving", stderr)
 	}

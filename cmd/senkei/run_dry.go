@@ -25,9 +25,6 @@ import (
 
 // printPlan plans the run, and prints its faults.
 func (f *runFlags) printPlan(cmd *cobra.Command) error {
-	if f.replayDir != "" {
-		return usage.Errorf("--dry-run plans a new run; a recorded run has its faults in schedule.yaml")
-	}
 	if cli.HasJUnit(cmd.Context()) {
 		return usage.Errorf("--dry-run gives no verdict; omit --junit")
 	}

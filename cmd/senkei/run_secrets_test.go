@@ -116,7 +116,7 @@ objects:
 			for name, text := range files {
 				require.NoError(t, os.WriteFile(in(name), []byte(text), 0o644))
 			}
-			args := []string{"run", "--system", in("echo.yaml"), "--store", in("store"), "--junit", in("junit.xml"),
+			args := []string{"run", "--system", in("echo.yaml"), "--results", in("store"), "--junit", in("junit.xml"),
 				"--time", "500ms", "--rate", "40"}
 			if strings.Contains(c.fields, "faults:") {
 				args = append(args, "--schedule", in("x.yaml"))

@@ -21,7 +21,7 @@ func TestRunReportsMetExpectations(t *testing.T) {
 		os.WriteFile(schedule, []byte("- {at: 1s, for: 1s, fault: kill, targets: leader, expect: {leader: new}}\n"),
 			0o644))
 	code, stdout, stderr := senkei("run", "--runtime", "sim", "--nodes", "3", "--clients", "3", "--time", "5s",
-		"--seed", "7", "--schedule", schedule, "--store", store)
+		"--seed", "7", "--schedule", schedule, "--results", store)
 	require.Zero(t, code, stdout+stderr)
 	result, err := harness.Dir(filepath.Join(store, "latest")).ReadResult()
 	require.NoError(t, err)
@@ -37,7 +37,7 @@ func TestCourseExercisesMeetTheirExpectations(t *testing.T) {
 	require.Len(t, exercises, 3)
 	run := func(schedule string) (code int, says string) {
 		code, stdout, stderr := senkei("run", "--runtime", "sim", "--time", "20s", "--seed", "1", "--schedule",
-			schedule, "--store", t.TempDir())
+			schedule, "--results", t.TempDir())
 		return code, stdout + stderr
 	}
 	for _, exercise := range exercises {

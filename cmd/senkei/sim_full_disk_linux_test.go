@@ -29,7 +29,7 @@ func TestSimNamesNoReportOnAFullDisk(t *testing.T) {
 		{"--profile", "calm", "--bug", "fsync-after-ack", "--seeds", "1"},
 		{"--profile", "write", "--node", "python3 examples/python/first.py", "--nodes", "2", "--seeds", "1-20"},
 	} {
-		code, stdout, stderr := senkei(append([]string{"sim", "--store", store}, args...)...)
+		code, stdout, stderr := senkei(append([]string{"sim", "--results", store}, args...)...)
 		require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 		require.Contains(t, stdout, "The disk is full, so this run was not kept.")
 		require.Contains(t, stdout, "Reproduce: senkei")
@@ -41,7 +41,7 @@ func TestSimNamesNoReportIfOnlyTheRunFits(t *testing.T) {
 	needsPython(t)
 	chdirToSourceRoot(t)
 	store := mountSmallDisk(t, "32k")
-	code, stdout, stderr := senkei("sim", "--store", store, "--profile", "write", "--node",
+	code, stdout, stderr := senkei("sim", "--results", store, "--profile", "write", "--node",
 		"python3 examples/python/first.py", "--nodes", "2", "--seeds", "1-20")
 	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	require.Contains(t, stdout, "Reproduce: senkei")

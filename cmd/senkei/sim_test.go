@@ -60,7 +60,7 @@ func TestCorpusIsIndependentOfJobs(t *testing.T) {
 
 func TestReplayWritesARunWithADiagram(t *testing.T) {
 	store := t.TempDir()
-	code, stdout, stderr := senkei("replay", "7", "--profile", "standard", "--store", store)
+	code, stdout, stderr := senkei("replay", "7", "--profile", "standard", "--results", store)
 	require.Zero(t, code, stdout+stderr)
 	for _, file := range []string{
 		"test.json", "history.jsonl", "schedule.yaml", "trace.json", "result.json", "report.html",
@@ -77,7 +77,7 @@ func TestReplayWritesARunWithADiagram(t *testing.T) {
 func TestRunOnSimulatedNodesIsDeterministic(t *testing.T) {
 	store := t.TempDir()
 	run := func() string {
-		code, stdout, stderr := senkei("run", "--runtime", harness.Simulated, "--time", "20s", "--seed", "7", "--store", store,
+		code, stdout, stderr := senkei("run", "--runtime", harness.Simulated, "--time", "20s", "--seed", "7", "--results", store,
 			"--nemesis", "kill,power,partition,member")
 		require.Zero(t, code, stdout+stderr)
 		h, err := os.ReadFile(filepath.Join(store, "latest", "history.jsonl"))
@@ -107,23 +107,23 @@ func TestAKnownBugIsFoundReplayedAndShrunk(t *testing.T) {
 	store := t.TempDir()
 	junit := filepath.Join(t.TempDir(), "junit.xml")
 	code, stdout, stderr := senkei("sim", "--seeds", "1-20", "--profile", "partition", "--bug", "stale-leader-local-read",
-		"--blind", "--store", store, "--junit", junit)
+		"--blind", "--results", store, "--junit", junit)
 	require.Equal(t, 1, code, stdout+stderr)
 	requireFailedSeeds(t, junit)
 	found, err := filepath.Glob(filepath.Join(store, "sim", "*", "failure.json"))
 	require.NoError(t, err)
 	require.NotEmpty(t, found)
 
-	code, stdout, stderr = senkei("replay", found[0], "--store", store, "--bug", "stale-leader-local-read", "--blind")
+	code, stdout, stderr = senkei("replay", found[0], "--results", store, "--bug", "stale-leader-local-read", "--blind")
 	require.Equal(t, 1, code, stdout+stderr)
 	kept, err := filepath.Glob(filepath.Join(store, "sim-register", "*", "failure.json"))
 	require.NoError(t, err)
 	require.Len(t, kept, 1, "the text for a bug report has the plan from there")
 	require.Equal(t, readFailure(t, found[0]).Hash, readFailure(t, kept[0]).Hash, "the same happens again")
-	code, stdout, stderr = senkei("replay", filepath.Dir(kept[0]), "--store", t.TempDir())
+	code, stdout, stderr = senkei("replay", filepath.Dir(kept[0]), "--results", t.TempDir())
 	require.Equal(t, 1, code, stdout+stderr)
 
-	code, stdout, stderr = senkei("shrink", found[0], "--store", store)
+	code, stdout, stderr = senkei("shrink", found[0], "--results", store)
 	require.Equal(t, 1, code, stdout+stderr)
 }
 
@@ -131,7 +131,7 @@ func TestMissingSyncNeedsAPowerCut(t *testing.T) {
 	chdirToSourceRoot(t)
 	for profile, want := range map[string]int{"power": 1, "kill": 0} {
 		code, stdout, stderr := senkei("sim", "--seeds", "1-40", "--profile", profile, "--bug", "fsync-after-ack",
-			"--blind", "--store", t.TempDir())
+			"--blind", "--results", t.TempDir())
 		require.Equal(t, want, code, profile+stdout+stderr)
 	}
 }
@@ -139,7 +139,7 @@ func TestMissingSyncNeedsAPowerCut(t *testing.T) {
 func TestTheInvariantsSeeAMissingSyncAtOnce(t *testing.T) {
 	chdirToSourceRoot(t)
 	store := t.TempDir()
-	code, stdout, stderr := senkei("sim", "--seeds", "1-2", "--profile", "calm", "--bug", "fsync-after-ack", "--store",
+	code, stdout, stderr := senkei("sim", "--seeds", "1-2", "--profile", "calm", "--bug", "fsync-after-ack", "--results",
 		store)
 	require.Equal(t, 1, code, stdout+stderr)
 	require.Contains(t, stdout, "I8")
@@ -151,7 +151,7 @@ func TestStopAtFirstEndsTheSweep(t *testing.T) {
 	chdirToSourceRoot(t)
 	store := t.TempDir()
 	code, stdout, stderr := senkei("sim", "--seeds", "1-1000000", "--profile", "calm", "--bug", "fsync-after-ack",
-		"--stop-at-first", "--jobs", "1", "--store", store)
+		"--fail-fast", "--jobs", "1", "--results", store)
 	require.Equal(t, 1, code, stdout+stderr)
 	require.Contains(t, stdout, "I8")
 	kept, err := filepath.Glob(filepath.Join(store, "sim", "calm-*"))
@@ -162,12 +162,12 @@ func TestStopAtFirstEndsTheSweep(t *testing.T) {
 func TestRulesFlagLeavesOutDesignFindings(t *testing.T) {
 	chdirToSourceRoot(t)
 	const plan = "node/bugs/overloaded-write-parked.json"
-	code, stdout, stderr := senkei("replay", plan, "--store", t.TempDir())
+	code, stdout, stderr := senkei("replay", plan, "--results", t.TempDir())
 	require.Equal(t, cli.ExitInvalid, code, stdout+stderr)
 	require.Regexp(t, `DESIGN FINDING: n\d leads, but did not add a write`, stdout)
 	require.NotContains(t, stdout, "harm")
 	require.NotContains(t, stdout, "INVALID")
-	_, stdout, stderr = senkei("replay", plan, "--store", t.TempDir(), "--rules", "safety,liveness")
+	_, stdout, stderr = senkei("replay", plan, "--results", t.TempDir(), "--rules", "safety,liveness")
 	require.Contains(t, stdout, "Now: no finding", stderr)
 }
 
@@ -185,7 +185,7 @@ func TestRulesAreChosenByFlagAndByCampaign(t *testing.T) {
 	} {
 		text := "name: c\nsimulations: [{profile: calm, seeds: 1-2, rules: " + rules + "}]\n"
 		require.NoError(t, os.WriteFile("c.yaml", []byte(text), 0o644))
-		code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--out", t.TempDir()+"/out")
+		code, stdout, stderr := senkei("campaign", "run", "c.yaml", "--results", t.TempDir()+"/out")
 		require.Equal(t, want, code, stdout+stderr)
 	}
 }

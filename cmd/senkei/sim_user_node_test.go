@@ -56,14 +56,14 @@ func TestBadUserNodeFlagsAreRefused(t *testing.T) {
 		{"--node", "cat", "--corpus", "x"},
 		{"--node", "cat"}, // it echoes the event
 	} {
-		l.senkei(cli.ExitUsage, append([]string{"sim", "--seeds", "1", "--store", t.TempDir()}, args...)...)
+		l.senkei(cli.ExitUsage, append([]string{"sim", "--seeds", "1", "--results", t.TempDir()}, args...)...)
 	}
 }
 
 func TestUserNodeIsToldWhichRulesWereNotChecked(t *testing.T) {
 	needsPython(t)
 	code, stdout, stderr := senkei("sim", "--node", "python3 ../../examples/python/first.py", "--nodes", "1",
-		"--profile", "write", "--seeds", "2", "--store", t.TempDir())
+		"--profile", "write", "--seeds", "2", "--results", t.TempDir())
 	require.Zero(t, code, stdout+stderr)
 	require.Contains(t, stdout, `leader append-only, log matching: report "log"`)
 	require.NotContains(t, stdout, "one change at a time", "no plan changed the members")

@@ -61,7 +61,7 @@ func systemCheckCommand() *cobra.Command {
 		Args: cli.UsageArgs(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return checkSystem(cmd, o, args[0]) },
 	}
-	cmd.Flags().StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the node runs: "+runtimes.Choices())
+	runcommand.AddRuntimeFlag(cmd.Flags(), &o.Runtime, runtimes.Auto, "where the node runs: "+runtimes.Choices())
 	cmd.Flags().StringArrayVar(&o.Set, "set", nil, runcommand.SetUsage)
 	cmd.Flags().StringArrayVar(&o.Binaries, "binary", nil,
 		"start a process from a local executable, as `NAME=PATH`; may be given several times")

@@ -35,7 +35,7 @@ func newSimulator(t *testing.T) simulator {
 // run runs a command that must exit with the given code, and returns all its output.
 func (s simulator) run(code int, args ...string) string {
 	s.Helper()
-	got, stdout, stderr := senkei(append(args, "--store", s.store)...)
+	got, stdout, stderr := senkei(append(args, "--results", s.store)...)
 	require.Equal(s, code, got, "%s%s", stdout, stderr)
 	return stdout + stderr
 }
@@ -118,7 +118,7 @@ func TestASweepLowersARateThatOverloadsTheStore(t *testing.T) {
 
 func TestAFailedSeedIsReplayedAndShrunk(t *testing.T) {
 	s := newSimulator(t)
-	out := s.run(1, "sim", "--system", goStore, "--set=defect=unsynced", "--time=30s", "--stop-at-first", "--jobs=1")
+	out := s.run(1, "sim", "--system", goStore, "--set=defect=unsynced", "--time=30s", "--fail-fast", "--jobs=1")
 	found := s.latest()
 	require.Contains(t, out, "Reproduce: senkei replay ")
 	require.Contains(t, s.read(found, "report.html"), "A replay of this run was the same")

@@ -58,7 +58,7 @@ func TestLoggingKeepsTheDigest(t *testing.T) {
 func TestWhyNamesTheDecisiveGoroutineAndTheCodeDuringTheRead(t *testing.T) {
 	s := newSimulator(t)
 	found := s.findRace()
-	out := s.run(0, "why", found, "--time=1h", "--verbose")
+	out := s.run(0, "why", found, "--budget=1h", "--verbose")
 	d := s.diagnosis(found)
 	require.Equal(t, diagnosis.Goroutine, d.Found, out)
 	require.Contains(t, d.Summary[0], "main.compact")
@@ -70,13 +70,13 @@ func TestWhyNamesTheDecisiveGoroutineAndTheCodeDuringTheRead(t *testing.T) {
 	require.Contains(t, s.read(found, "report.html"), "Places in the code")
 	require.Contains(t, s.read(found, "bug-report.md"), "1. main.compact")
 
-	require.Contains(t, s.run(2, "why", found, "--time=1ns"), "the replay ran out of time")
+	require.Contains(t, s.run(2, "why", found, "--budget=1ns"), "the replay ran out of time")
 	require.Equal(t, d, s.diagnosis(found), "the better result stays")
 }
 
 func TestWhyNamesTheWriteThatWasNotSynced(t *testing.T) {
 	s := newSimulator(t)
-	out := s.run(0, "why", s.failAfter("power", "--set=defect=unsynced"), "--time=1h", "--verbose")
+	out := s.run(0, "why", s.failAfter("power", "--set=defect=unsynced"), "--budget=1h", "--verbose")
 	require.Regexp(t, `1. main.\(\*store\).put main.go:\d+ .*fmt.Fprintf`, out)
 	require.Contains(t, out, "if `log` is synced before the power fails")
 	_, loss, _ := strings.Cut(out, "Not synced when the power failed")
@@ -85,13 +85,13 @@ func TestWhyNamesTheWriteThatWasNotSynced(t *testing.T) {
 
 func TestWhyShowsTheCallThatACrashPointHeld(t *testing.T) {
 	s := newSimulator(t)
-	out := s.run(0, "why", s.failAfter("crash, call: write, count: 3", "--set=defect=forget"), "--time=1h", "--verbose")
+	out := s.run(0, "why", s.failAfter("crash, call: write, count: 3", "--set=defect=forget"), "--budget=1h", "--verbose")
 	require.Regexp(t, `never took effect.\n.*\n +main.\(\*store\).put .*fmt.Fprintf`, out)
 }
 
 func TestWhyBlamesNoSyncIfItFindsOnlyTheFault(t *testing.T) {
 	s := newSimulator(t)
-	out := s.run(0, "why", s.failAfter("power", "--set=defect=forget"), "--time=1h", "--verbose")
+	out := s.run(0, "why", s.failAfter("power", "--set=defect=forget"), "--budget=1h", "--verbose")
 	require.Contains(t, out, "found only the fault")
 	require.NotContains(t, out, "is synced before")
 	require.Regexp(t, `\d. main.open main.go:\d+ .*os.ReadFile`, out)
@@ -102,7 +102,7 @@ func TestWhyOpensWithTheHolderOfALockOnOneScreen(t *testing.T) {
 	s.run(1, "run", goStore, "--runtime=sim", "--nemesis=none", "--time=3s", "--rate=50", "--seed=1",
 		"--set=defect=stuck", "--set=recover=3s")
 
-	out := s.run(0, "why", s.latest(), "--time=1h")
+	out := s.run(0, "why", s.latest(), "--budget=1h")
 	require.Regexp(t, `1. main.\(\*store\).put main.go:\d+  \| select \{\}\n.*\n.*has held a lock`, out)
 	require.NotContains(t, out, "Waits still open")
 	require.LessOrEqual(t, strings.Count(out, "\n"), 28, out)
@@ -113,7 +113,7 @@ func TestWhyReplaysAHangToItsEnd(t *testing.T) {
 	s.run(1, "run", goStore, "--runtime=sim", "--nemesis=none", "--time=3s", "--rate=50", "--seed=1",
 		"--set=defect=stuck", "--set=recover=30s")
 
-	out := s.run(0, "why", s.latest(), "--time=1h")
+	out := s.run(0, "why", s.latest(), "--budget=1h")
 	require.NotContains(t, out, "The replay was stopped")
 	require.Regexp(t, `At \d\d\.\d+ s, .* has held a lock`, out)
 }

@@ -77,7 +77,7 @@ func (r result) String() string { return fmt.Sprintf("%s: %s\n%s", r.Verdict, r.
 // run runs "senkei maelstrom test" once. It may be called from any goroutine.
 func (p programs) run(t *testing.T, workload, flags string, seed int, mistake bool) result {
 	args := slices.Concat(
-		[]string{"maelstrom", "test", "-w", workload, "--bin", p.node, "--store", t.TempDir(), "--json"},
+		[]string{"maelstrom", "test", "-w", workload, "--bin", p.node, "--results", t.TempDir(), "--json"},
 		strings.Fields(flags), []string{"--seed", strconv.Itoa(seed), "--", workload})
 	if mistake {
 		args = append(args, "mistake")

@@ -16,7 +16,7 @@ import (
 
 func TestBugReportContent(t *testing.T) {
 	r := staleRead()
-	r.Version, r.Again, r.Replayed = "v1.2", "senkei run --replay store/latest --tries 10", "The violation came back in 4 of 10 tries."
+	r.Version, r.Again, r.Replayed = "v1.2", "senkei replay store/latest --tries 10", "The violation came back in 4 of 10 tries."
 	r.Logs = []string{"n1  became leader", "n2  ```"}
 	golden.Equal(t, "bug-report", Markdown(r))
 }

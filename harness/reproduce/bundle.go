@@ -74,10 +74,10 @@ func Bundle(dir harness.Dir, p Parts) error {
 
 const script = `#!/bin/sh
 # Starts the nodes, does again what clients and faults did in this run, and says how often the
-# violation came back. Arguments are those of senkei run, such as --tries 20 or --runtime local.
+# violation came back. Arguments are those of senkei replay, such as --tries 20 or --runtime local.
 # schedule.yaml has the faults, history.jsonl what clients did and saw, report.html explains it.
 here=$(cd "$(dirname "$0")" && pwd)
-exec "$here/bin/senkei" run --replay "$here" --results "${TMPDIR:-/tmp}/senkei-reproduced"%s "$@"
+exec "$here/bin/senkei" replay "$here" --results "${TMPDIR:-/tmp}/senkei-reproduced"%s "$@"
 `
 
 func writeText(path, text string) error {

@@ -31,7 +31,6 @@ func newSettings(sys cluster.System) *settings {
 	s.Given = sys
 	s.flags.SetOutput(io.Discard)
 	runcommand.AddFlags(s.flags, &s.Options)
-	runcommand.AcceptAliases(s.flags, "run")
 	s.flags.StringVar(&s.store, "results", "", "")
 	s.flags.DurationVar(&s.checkTime, "check-time", runcommand.DefaultCheckTime, "")
 	s.flags.Uint32Var(&s.memoryMiB, "memory", runcommand.DefaultMemoryMiB, "")

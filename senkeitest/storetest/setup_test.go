@@ -61,7 +61,7 @@ func TestASimulatedPowerCutFindsAMissingSync(t *testing.T) {
 	schedule := writeFile(t, "power.yaml", "[{at: 2s, for: 500ms, fault: power, targets: all}]")
 	flags := []string{
 		"--runtime=sim", "--schedule", schedule, "--time=6s", "--rate=200", "--ops-per-key=10", "--seed=1",
-		"--store", t.TempDir(),
+		"--results", t.TempDir(),
 	}
 	storetest.RunFlags(t, nil, append(flags, "--system", goStore)...)
 
@@ -79,7 +79,7 @@ func TestAStoreInGoTakesASchedule(t *testing.T) {
 	schedule := writeFile(t, "kill.yaml", "[{at: 1s, for: 200ms, fault: kill, targets: all}]")
 	f := &failureLog{TB: t}
 	r := storetest.RunFlags(f, store{binary}, "--runtime=local", "--nodes=1", "--schedule", schedule, "--time=3s",
-		"--rate=200", "--ops-per-key=10", "--seed=1", "--store", t.TempDir())
+		"--rate=200", "--ops-per-key=10", "--seed=1", "--results", t.TempDir())
 	require.Equal(t, checker.Invalid, r.Checks.Status, "the store keeps nothing on its disk: %s", f.text)
 }
 

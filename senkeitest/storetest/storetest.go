@@ -59,7 +59,7 @@ func Run(t testing.TB, sys cluster.System, o harness.Test) harness.Result {
 //	storetest.RunFlags(t, nil, "--system=store.yaml", "--schedule=failover.yaml", "--runtime=sim", "--seed=3")
 //
 // If sys is not nil, it takes the place of --system. With --results, the files of a valid run are kept too. The flags
-// --json, --junit, --replay and --tries belong to the command only.
+// --json and --junit belong to the command only.
 func RunFlags(t testing.TB, sys cluster.System, flags ...string) harness.Result {
 	t.Helper()
 	s := newSettings(sys)

@@ -39,7 +39,7 @@ func TestOnlySerializableReadsAreStale(t *testing.T) {
 		t.Run(verdict, func(t *testing.T) {
 			t.Parallel()
 			output, _ := exec.Command(senkei, "run", "--system=etcd.yaml", "--set=serializable="+serializable,
-				"--runtime=local", "--schedule=leader.yaml", "--time=13s", "--rate=60", "--verbose", "--store="+t.TempDir(),
+				"--runtime=local", "--schedule=leader.yaml", "--time=13s", "--rate=60", "--verbose", "--results="+t.TempDir(),
 			).CombinedOutput() // the exit code repeats the verdict
 			require.Contains(t, string(output), "\n"+verdict+": ")
 			require.Regexp(t, "Faults that hit the leader: .*1 partition", string(output))

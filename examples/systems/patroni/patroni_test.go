@@ -45,7 +45,7 @@ func failOver(senkei, dir, replication string, seconds int) (o outcome, err erro
 	}
 	cmd := exec.Command(senkei, "run", "--system=patroni.yaml", "--set=replication="+replication, "--runtime=local",
 		"--workload=set", "--clients=3", "--rate=20", "--schedule="+schedule, fmt.Sprintf("--time=%ds", seconds+3),
-		"--store="+filepath.Join(dir, replication), "--json")
+		"--results="+filepath.Join(dir, replication), "--json")
 	var progress strings.Builder
 	cmd.Stderr = &progress
 	result, _ := cmd.Output() // the exit code repeats the verdict

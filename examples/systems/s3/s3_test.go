@@ -56,7 +56,7 @@ func (te tester) command(t *testing.T, args ...string) string {
 // run requires a verdict. It returns the text of the run's files, after checking that they have no secret.
 func (te tester) run(t *testing.T, verdict string, args ...string) string {
 	store := t.TempDir()
-	require.Contains(t, te.command(t, append([]string{"run", "--store=" + store}, args...)...), "\n"+verdict+": ")
+	require.Contains(t, te.command(t, append([]string{"run", "--results=" + store}, args...)...), "\n"+verdict+": ")
 	var all strings.Builder
 	require.NoError(t, filepath.WalkDir(store, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {

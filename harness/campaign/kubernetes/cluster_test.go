@@ -57,7 +57,7 @@ func TestOnARealCluster(t *testing.T) {
 
 	way := newAPIProxy(t, dir)
 	attach := func() *exec.Cmd {
-		cmd := exec.Command(senkei, "campaign", "attach", job.Name, "--out", filepath.Join(dir, "farm"))
+		cmd := exec.Command(senkei, "campaign", "attach", job.Name, "--results", filepath.Join(dir, "farm"))
 		cmd.Env = append(os.Environ(), "KUBECONFIG="+way.config)
 		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 		require.NoError(t, cmd.Start())
@@ -90,7 +90,7 @@ func TestOnARealCluster(t *testing.T) {
 	say("the campaign has ended")
 	require.Equal(t, campaign.ExitFinding, second.ProcessState.ExitCode())
 
-	alone := exec.Command(senkei, "campaign", "run", "testdata/trial.yaml", "--out", filepath.Join(dir, "alone"))
+	alone := exec.Command(senkei, "campaign", "run", "testdata/trial.yaml", "--results", filepath.Join(dir, "alone"))
 	alone.Stdout, alone.Stderr = os.Stderr, os.Stderr
 	_ = alone.Run()
 	say("one machine alone has run it")

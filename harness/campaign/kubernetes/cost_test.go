@@ -33,7 +33,7 @@ func TestWhatPodsCost(t *testing.T) {
 	senkei := requireCluster(t)
 	for _, pods := range []int{1, 2} {
 		began := time.Now()
-		alone := exec.Command(senkei, "sim", "--seeds", "1-12000", "--jobs", strconv.Itoa(pods), "--store", t.TempDir())
+		alone := exec.Command(senkei, "sim", "--seeds", "1-12000", "--jobs", strconv.Itoa(pods), "--results", t.TempDir())
 		require.NoError(t, alone.Run())
 		here := time.Since(began)
 
@@ -54,7 +54,7 @@ func TestWhatPodsCost(t *testing.T) {
 // onPods runs a campaign on the cluster through the command line.
 func onPods(t *testing.T, senkei, file string, pods int) campaign.Result {
 	dir := filepath.Join(t.TempDir(), "out")
-	run := exec.Command(senkei, "campaign", "run", file, "--on", "kubernetes", "--pods", strconv.Itoa(pods), "--out",
+	run := exec.Command(senkei, "campaign", "run", file, "--on", "kubernetes", "--pods", strconv.Itoa(pods), "--results",
 		dir)
 	run.Stdout, run.Stderr = os.Stderr, os.Stderr
 	_ = run.Run() // it exits like the worst shard, which the result also shows

@@ -1,5 +1,4 @@
-// Package cmdline builds the command lines that Senkei prints, so that they work when pasted into a POSIX shell. It also
-// holds the former names of flags.
+// Package cmdline builds the command lines that Senkei prints, so that they work when pasted into a POSIX shell.
 package cmdline
 
 import (
@@ -53,8 +52,7 @@ func (c Command) Args(args ...string) Command {
 	return Command{c.subcommand, slices.Concat(c.args, args)}
 }
 
-// String returns the command line, with each word quoted if necessary. A senkei command is spelled as in its help,
-// whichever aliases its arguments use.
+// String returns the command line, with each word quoted if necessary. A senkei command is spelled as in its help.
 func (c Command) String() string {
 	words := c.args
 	if c.subcommand != "" {

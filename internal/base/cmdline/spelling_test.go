@@ -10,15 +10,13 @@ import (
 func TestCommandsAreSpelledAsInTheHelp(t *testing.T) {
 	for given, want := range map[string]string{
 		"run --seed=1 --system=a.yaml":          "run a.yaml --seed=1",
-		"sim --system etcd --stop-at-first":     "sim etcd --fail-fast",
+		"sim --system etcd --fail-fast":         "sim etcd --fail-fast",
 		"run --system=-a.yaml":                  "run ./-a.yaml",
 		"run --system=a --system=b":             "run --system=a --system=b",
 		"run a --system a":                      "run a --system a",
 		"run --system":                          "run --system",
-		"replay x --system a --store=b":         "replay x --system a --results=b",
-		"hunt --time 1m --runtime virtual":      "hunt --budget 1m --runtime sim",
-		"run --time 1m --node-arg=--store":      "run --time 1m --node-arg=--store",
-		"run -- --store":                        "run -- --store",
+		"replay x --system a --results=b":       "replay x --system a --results=b",
+		"hunt --budget 1m --runtime virtual":    "hunt --budget 1m --runtime sim",
 		"run --runtime=virtual --system=a":      "run a --runtime=sim",
 		"run --runtime virtual --seed 1":        "run --runtime sim --whole-program --seed 1",
 		"run --system=node --runtime=virtual":   "run node --runtime=sim --whole-program",

@@ -50,15 +50,15 @@ type command struct {
 const runFlags = "--system=pair.yaml --runtime=local --seed=1 --profile=relapse --time=8s"
 
 var (
-	liveHunt = command{"live hunt", "hunt --system=pair.yaml --runtime=local --seed=1 --nodes=2 --workload=register --time=2m", false}
+	liveHunt = command{"live hunt", "hunt --system=pair.yaml --runtime=local --seed=1 --nodes=2 --workload=register --budget=2m", false}
 	liveRuns = []command{
 		{"run", "run " + runFlags, false},
-		{"storetest", "-test.run=^TestStore$ -test.v -- --store=store " + runFlags, false},
-		{"matrix", "matrix --systems=pair.yaml --runtimes=local --faults=relapse --time=8s", false},
+		{"storetest", "-test.run=^TestStore$ -test.v -- --results=store " + runFlags, false},
+		{"matrix", "matrix --system=pair.yaml --runtime=local --nemesis=relapse --time=8s", false},
 	}
 	simulations = []command{
 		{"sim", "sim --system=pair.yaml --profile=relapse --seeds=4-5", true},
-		{"simulated hunt", "hunt --system=pair.yaml --runtime=sim --seed=1 --nodes=2 --workload=register --time=1s", true},
+		{"simulated hunt", "hunt --system=pair.yaml --runtime=sim --seed=1 --nodes=2 --workload=register --budget=1s", true},
 		{"campaign", "campaign run campaign.yaml", true},
 	}
 )
@@ -120,7 +120,7 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 			break
 		}
 		t.Logf("again with a budget of %s, after:\n%s", budget, out)
-		c.args += " --time=" + budget
+		c.args += " --budget=" + budget
 		cmd, out = runCell(t, senkei, c, f)
 	}
 

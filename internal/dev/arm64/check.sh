@@ -24,7 +24,7 @@ expect() {
 export SENKEI_SOURCE=$checkout
 cd /tmp
 expect 1 'across a power cut' sim "$checkout/cmd/senkei/testdata/liststore/liststore.yaml" --nodes 3 \
-	--profile power-cut-all-twice --time 10s --rate 20 --seeds 1-5 --stop-at-first
+	--profile power-cut-all-twice --time 10s --rate 20 --seeds 1-5 --fail-fast
 run=store/$(readlink store/latest)
 expect 1 'The run repeated exactly' replay "$run"
 # The first stack creates the log or writes to it, depending on how far the search gets.

@@ -155,7 +155,7 @@ func (b *simulationBench) simulate(ctx context.Context, s goStore, seed int) (ti
 func (b *simulationBench) senkeiRun(ctx context.Context, s goStore, flags ...string) *exec.Cmd {
 	args := []string{
 		"run", "--system", filepath.Join(b.module, s.description), "--schedule", filepath.Join(b.scratch, "faults.yaml"),
-		"--clients=4", fmt.Sprint("--rate=", b.rate), fmt.Sprint("--time=", simulatedLength), "--store", b.scratch,
+		"--clients=4", fmt.Sprint("--rate=", b.rate), fmt.Sprint("--time=", simulatedLength), "--results", b.scratch,
 	}
 	return exec.CommandContext(ctx, b.senkei, append(args, flags...)...)
 }

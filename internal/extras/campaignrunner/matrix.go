@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"senkei/harness/matrix"
-	"senkei/internal/base/cmdline"
 	"senkei/internal/extras/fingerprint"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runtimes"
@@ -86,7 +85,7 @@ func MatrixOptions(m matrix.Matrix) (matrix.Options, error) {
 		errs = append(errs, err)
 	}
 	for _, name := range m.Runtimes {
-		_, err := usage.FindNamed("runtime", cmdline.RuntimeName(name), runtimes.Names(), cmdline.RuntimeName)
+		_, err := usage.FindNamed("runtime", name, runtimes.Names(), func(name string) string { return name })
 		errs = append(errs, err)
 	}
 	for _, name := range m.Bugs {

@@ -57,7 +57,7 @@ func OfRun(ctx context.Context, args []string) string {
 			addSystem(ctx, &inputs, word, !slices.Contains(args, "--runtime=local"))
 		case flag == "--compose":
 			addCompose(ctx, &inputs, word)
-		case flag == "--bug", flag == "--runtime" && word == "virtual", word == "--whole-program":
+		case flag == "--bug", word == "--whole-program":
 			addSources(&inputs)
 		default: // a schedule, or the path in --binary=NAME=PATH
 			inputs.AddScript(word)

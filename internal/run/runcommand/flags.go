@@ -24,7 +24,7 @@ import (
 // AddFlags defines the flags that set up a run, and sets o to their defaults.
 func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 	AddSystemFlags(flags, o)
-	flags.StringVar(&o.Runtime, "runtime", runtimes.Auto, "where the nodes run: "+runtimes.Choices())
+	AddRuntimeFlag(flags, &o.Runtime, runtimes.Auto, "where the nodes run: "+runtimes.Choices())
 	flags.BoolVar(&o.WholeProgram, "whole-program", false,
 		"with --runtime sim, simulate the reference store's whole Go program, not only its state machines")
 	flags.IntVar(&o.NodeCount, "nodes", 5,
@@ -86,13 +86,6 @@ func AddSkipFlag(flags *pflag.FlagSet, o *runsetup.Options) {
 func AddDiskFlag(flags *pflag.FlagSet, model *string) {
 	flags.StringVar(model, "disk", "", "the `MODEL` of the disks in a power cut: posix saves unsynced changes in any order, "+
 		"and journal in that of ext4 and XFS (default: posix)")
-}
-
-// AcceptAliases makes flags accept the former names of a subcommand's flags.
-func AcceptAliases(flags *pflag.FlagSet, subcommand string) {
-	flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		return pflag.NormalizedName(cmdline.FlagName(subcommand, name))
-	})
 }
 
 func mixName(m nemesis.Mix) string { return m.Name }

@@ -52,9 +52,7 @@ func runHelp(cmd *cobra.Command, args []string) error {
 		_, err := terminal.AsCode(cmd.OutOrStdout()).Write(text)
 		return err
 	}
-	// Every release exits with 0 here.
-	terminal.PrintLine(cmd.ErrOrStderr(), "senkei: %v", cmp.Or(FindMisplaced(cmd), unknownTopic(root, topic)))
-	return nil
+	return cmp.Or(FindMisplaced(cmd), unknownTopic(root, topic))
 }
 
 func completeHelp(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {

@@ -53,12 +53,15 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 	if strings.HasPrefix(name, "consistency-model") { // as elle-cli calls it
 		name = "level"
 	}
-	for _, alias := range cmdline.Aliases { // the user may know it from another command
-		if alias.Old == name && slices.Contains(names, alias.Name) {
-			return alias.Name
-		}
+	if meant := flagSynonyms[name]; slices.Contains(names, meant) {
+		return meant
 	}
 	return spelling.Nearest(name, names)
+}
+
+// flagSynonyms maps the words that users try as flags to the flags that they mean, where the spelling does not tell.
+var flagSynonyms = map[string]string{
+	"fault": "nemesis", "faults": "nemesis", "parallel": "jobs", "out": "results", "store": "results", "time": "budget",
 }
 
 // commandSynonyms maps the commands that users know from other tools to Senkei's.

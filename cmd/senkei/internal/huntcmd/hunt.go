@@ -40,7 +40,7 @@ func Hunt() *cobra.Command {
 	flags := cmd.Flags()
 	runcommand.AddSystemFlags(flags, &f.Options)
 	flags.DurationVar((*time.Duration)(&f.Time), "budget", 5*time.Minute, "how long to hunt, 30s or more; the last run continues to its end")
-	flags.StringVar(&f.Runtime, "runtime", runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
+	runcommand.AddRuntimeFlag(flags, &f.Runtime, runtimes.Auto, "where the nodes run: auto, docker, local, or sim for Go programs")
 	flags.IntVar(&f.NodeCount, "nodes", 3, "how many nodes, 1 to 9; without it, the description's own number, and also 1")
 	flags.StringVar(&f.Workload, "workload", "", "use only the workload `NAME` (default: all that the store supports)")
 	flags.StringVar(&f.Isolation, "isolation", "",

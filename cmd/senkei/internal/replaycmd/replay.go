@@ -14,8 +14,6 @@ import (
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
-	"senkei/harness/campaign"
-	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/extras/replay"
 	"senkei/internal/extras/replay/recording"
@@ -24,8 +22,8 @@ import (
 	"senkei/internal/run/usage"
 )
 
-// This file implements "senkei replay" and "senkei run --replay". Package replay does the work. What a replay prints
-// depends on the kind of the run: see replay_live.go, replay_simulated.go and replay_plan.go.
+// This file implements "senkei replay". Package replay does the work. What a replay prints depends on the kind of the
+// run: see replay_live.go, replay_simulated.go and replay_plan.go.
 
 // replayFlags are the flags of the commands that replay or shrink a run.
 type replayFlags struct {
@@ -92,37 +90,13 @@ func (f *replayFlags) addFlags(cmd *cobra.Command) {
 	f.AddCommonFlags(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
-	flags.StringVar(&f.given.Runtime, "runtime", "", "repeat the operations on local or docker nodes (default: as recorded)")
+	runcommand.AddRuntimeFlag(flags, &f.given.Runtime, "", "repeat the operations on local or docker nodes (default: as recorded)")
 	flags.StringArrayVar(&f.given.Set, "set", nil, runcommand.SetUsage)
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	flags.StringArrayVar(&f.given.Binaries, "binary", nil, "start a process from another executable, as `NAME=PATH`")
 	flags.StringArrayVar(&f.given.Upgrades, "upgrade", nil, "upgrade a process to another executable, as `NAME=PATH`")
 	flags.BoolVar(&f.given.Pack, "pack", false, "run this machine's binaries in containers, as senkei run --pack does")
 	runcommand.AddComposeFlags(flags, &f.given)
-}
-
-// RunFlags holds the flags of "senkei run" that apply to its --replay.
-type RunFlags struct {
-	runsetup.Options
-	Store  string
-	Limits cli.CheckLimits
-	JSON   bool
-	Tries  int
-}
-
-// Replay implements "senkei run --replay" for the run in dir.
-// Replay returns the command "senkei replay".
-func (f RunFlags) Replay(cmd *cobra.Command, dir string) error {
-	r := replayFlags{Flags: simcmd.Flags{Store: f.Store, Limits: f.Limits}, given: f.Options, json: f.JSON, tries: f.Tries}
-	r.Jobs = runtime.NumCPU()
-	r.Simulation = campaign.Simulation{Profile: cmp.Or(f.Profile, simulation.Profiles()[0].Name), Workload: f.Workload, Bug: f.Bug}
-	if !cmd.Flags().Changed("system") {
-		r.given.System = ""
-	}
-	if !cmd.Flags().Changed("runtime") {
-		r.given.Runtime = ""
-	}
-	return r.replay(cmd, dir)
 }
 
 func (f *replayFlags) replay(cmd *cobra.Command, what string) error {
@@ -192,8 +166,7 @@ func (f *replayFlags) open(cmd *cobra.Command, what string) (*recording.Recordin
 	if run.Kind == recording.Planned {
 		refused = append(refused, "set", "disk")
 	}
-	// For a live run, the other commands have always let these flags pass.
-	if run.Kind == recording.Simulated || run.Kind == recording.Live && cmd.Name() == "replay" {
+	if run.Kind != recording.Planned {
 		refused = append(refused, "profile", "workload", "blind", "rules", "node", "nodes")
 		if f.Bug != run.Test.Bug {
 			refused = append(refused, "bug")

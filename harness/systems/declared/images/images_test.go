@@ -42,7 +42,7 @@ func TestAnImageThatStartsAsRootAndGivesThatUpServesThroughAKill(t *testing.T) {
 	schedule := filepath.Join(dir, "schedule.yaml")
 	require.NoError(t, os.WriteFile(schedule, []byte("- {at: 2s, for: 1s, fault: kill, targets: all}\n"), 0o644))
 	said := run(t, senkei, "run", "--system", "redis.yaml", "--runtime", "docker", "--schedule", schedule, "--time", "6s",
-		"--clients", "3", "--rate", "50", "--store", filepath.Join(dir, "store"))
+		"--clients", "3", "--rate", "50", "--results", filepath.Join(dir, "store"))
 	require.Contains(t, said, "VALID")
 	logs, err := filepath.Glob(filepath.Join(dir, "store", "*", "*", "nodes", "*.log"))
 	require.NoError(t, err)
