@@ -35,21 +35,11 @@ import (
 //
 // All checks and the report share the memory that lim allows. If ctx has a deadline, the checks end shortly
 // before it, and Judge writes the verdict that it has so far. If ctx is cancelled before a violation is found,
-// Judge returns ErrInterrupted and changes no files.
+// Judge returns an error and changes no files.
 func Judge(
 	ctx context.Context, dir Dir, w workloads.Workload, table []RunProperty, lim checker.Limits,
 ) (Result, error) {
 	return JudgeWith(ctx, dir, w, JudgeOptions{Properties: table, Limits: lim})
-}
-
-// JudgeAnnotated is [JudgeWith] with an Annotate function.
-func JudgeAnnotated(
-	ctx context.Context, dir Dir, w workloads.Workload, table []RunProperty, lim checker.Limits,
-	annotate func(*Result) error,
-) (r Result, err error) {
-	return JudgeWith(ctx, dir, w, JudgeOptions{
-		Properties: table, Limits: lim, Annotate: func(_ context.Context, r *Result) error { return annotate(r) },
-	})
 }
 
 // JudgeOptions configures [JudgeWith].

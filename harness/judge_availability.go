@@ -38,7 +38,7 @@ func expectations(kinds nemesis.Table) RunProperty {
 			expected[i].Promised = expected[i].Promised || r.Test.Profile != ""
 		}
 
-		periods := expect.PeriodsOfRoles(applied, r.Test.roles(), time.Duration(r.Test.Time))
+		periods := expect.Periods(applied, r.Test.roles(), time.Duration(r.Test.Time))
 		property := expect.Property{
 			Expected: expected, Observations: withRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: r.Test.lastingKinds(), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,

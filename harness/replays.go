@@ -73,21 +73,6 @@ func (d Dir) describeReplays() string {
 	return ""
 }
 
-// AddReplays records further replays of the run in d. It adds the given counts to the totals that are saved
-// in d.
-func (d Dir) AddReplays(more Replays) error {
-	all, err := d.ReadReplays()
-	if err != nil {
-		return err
-	}
-	all.Tries += more.Tries
-	all.Found += more.Found
-	all.Starved += more.Starved
-	all.Other += more.Other
-	all.Undecided += more.Undecided
-	return d.WriteReplays(all)
-}
-
 // WriteReplays replaces the counts that are saved in d.
 func (d Dir) WriteReplays(r Replays) error { return WriteJSON(d.files().Replays(), r) }
 

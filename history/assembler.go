@@ -88,8 +88,8 @@ func NewAssembler(o Options) *Assembler {
 // file's conventions, such as the unit of its times and the field that holds results. It also collects the
 // function names that it does not know.
 //
-// The second argument is unused. To have an event's extra fields examined, call [Assembler.Inspect].
-func (a *Assembler) Preview(e *Event, _ []Field) {
+// To have an event's extra fields examined, call [Assembler.Inspect].
+func (a *Assembler) Preview(e *Event) {
 	e.Value, e.Result = a.renameMicros(e.Value), a.renameMicros(e.Result)
 	a.times.observe(e)
 	if e.Type != typeInfo { // it repeats the function of its invocation, or needs none; see isHousekeeping

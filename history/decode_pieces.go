@@ -25,7 +25,7 @@ func decodeAll(r io.Reader, a *Assembler) error {
 	return ReadPieces(r, s, worker, func(p *Piece, b *batch) error {
 		a.Reserve(len(b.events), len(p.Text))
 		for i := 0; i < len(b.events) && p.Line == 1; i++ {
-			a.Preview(&b.events[i], nil)
+			a.Preview(&b.events[i])
 			paired = paired || b.events[i].provesPairedValues(a.options.Functions)
 		}
 		if found, keyed := a.Numbered(); found && p.Line == 1 { // do not mistake [version value] for [key value]

@@ -83,7 +83,7 @@ func Mixes() []Mix {
 }
 
 // FindMix looks up a recipe for random fault schedules by name. It accepts the general recipes from [Mixes],
-// such as "crashes", and those from [Scenes], which each repeat one scene. The error lists the
+// such as "crashes", and those from [Table.Scenes], which each repeat one scene. The error lists the
 // valid names. [Table.FindMix] also knows the names that come from a store's description.
 func FindMix(name string) (Mix, error) { return Table(nil).FindMix(name) }
 

@@ -49,7 +49,7 @@ func TestAPlanOfScenesKeepsItsTimesInAFile(t *testing.T) {
 func TestADayOfScenesFitsIntoASchedule(t *testing.T) {
 	adaptive, err := FindMix("adaptive")
 	require.NoError(t, err)
-	for _, m := range append(Scenes(), adaptive) {
+	for _, m := range append(Table(nil).Scenes(), adaptive) {
 		s, err := m.Plan(rand.New(rand.NewPCG(1, 3)), Profile{
 			Nodes: nodes(5), Kinds: Kinds(), Duration: 24 * time.Hour,
 		})

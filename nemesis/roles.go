@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/cluster"
 	"senkei/history"
 )
 
@@ -97,7 +96,3 @@ func (v View) leaderNodes() []history.NodeID {
 // view returns the cluster as the planner first sees it: no fault is in force, and the leader is
 // unknown.
 func (p Profile) view() View { return View{Nodes: p.Nodes, Roles: p.Roles} }
-
-// The Among method returns an error if the step mentions a node that is not in the list. For a cluster with
-// roles, use AmongRoles.
-func (s Step) Among(nodes []history.NodeID) error { return s.AmongRoles(cluster.Roles{}.For(nodes)) }

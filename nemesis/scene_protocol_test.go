@@ -33,7 +33,7 @@ func TestTheDefaultPlaysItsScenesInOrderWithoutALeaderOrDisks(t *testing.T) {
 func TestEverySceneBindsOnEachClusterThatItAccepts(t *testing.T) {
 	for size := 1; size <= 5; size++ {
 		p := Profile{Nodes: nodes(size), Kinds: Kinds()}
-		for _, scene := range Scenes() {
+		for _, scene := range Table(nil).Scenes() {
 			s, err := Script(rand.New(rand.NewPCG(1, 3)), p, scene.Name)
 			if err != nil {
 				require.Less(t, size, 3, "%s: %v", scene.Name, err)

@@ -12,13 +12,10 @@ import "slices"
 
 var builtInScenes = slices.Concat(protocolScenes, recoveryScenes, addressScenes, []scene{availabilityScene})
 
-// Scenes returns the built-in scenes. A scene is a short sequence of faults that protocol events
-// trigger, such as "kill the leader, then cut off its successor". Each is returned as a [Mix] that repeats the
-// scene for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and [Script] also accept
-// the name that Senkei prints, such as "isolate-all".
-func Scenes() []Mix { return Table(nil).Scenes() }
-
-// Scenes returns the built-in [Scenes], and then those of the maintenance requests in t.
+// Scenes returns the built-in scenes, and then those of the maintenance requests in t. A scene is a short sequence of
+// faults that protocol events trigger, such as "kill the leader, then cut off its successor". Each is returned as a
+// [Mix] that repeats the scene for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and
+// [Script] also accept the name that Senkei prints, such as "isolate-all".
 func (t Table) Scenes() []Mix {
 	var all []Mix
 	for _, s := range t.scenes() {

@@ -253,7 +253,7 @@ func FuzzReadSchedule(f *testing.F) {
 
 func TestImpossibleStepIsRejectedWithLine(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
-	among := func(s Step) error { return s.Among(nodes) }
+	among := func(s Step) error { return s.AmongRoles(cluster.Roles{}.For(nodes)) }
 	before := func(s Step) error { return s.Before(10 * time.Second) }
 	for i, step := range []string{
 		"{at: 3s, for: 1s, fault: kill, targets: [n99]}",

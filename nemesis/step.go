@@ -45,7 +45,7 @@ type Step struct {
 	// BeginBefore is the time from which late repetitions are skipped, counted like At. 0 means no limit.
 	BeginBefore time.Duration
 
-	// Scene is the name of the built-in scene (see [Scenes]) that the step belongs to, or "" for a step
+	// Scene is the name of the built-in scene (see [Table.Scenes]) that the step belongs to, or "" for a step
 	// that stands alone. Consecutive steps of a scene with the same At form a unit. The harness runs such a unit
 	// as a whole, or skips it if the run is short of time.
 	//

@@ -69,7 +69,7 @@ func TestALossIsShownByTheLastLostWrite(t *testing.T) {
 			checker.LostForGood, "write 3, write 3, read → 1"},
 	} {
 		t.Run(c.says, func(t *testing.T) {
-			v := durability.Check(t.Context(), c.property, "x", parseHistory(t, c.text), nil, checker.Limits{})
+			v := durability.Replicas{}.Check(t.Context(), c.property, "x", parseHistory(t, c.text), checker.Limits{})
 			require.Equal(t, c.kind, v.Kind, v.Reason)
 
 			l := checker.CoreOf(v.Evidence).Loss
@@ -86,7 +86,7 @@ func TestALossIsShownByTheLastLostWrite(t *testing.T) {
 func TestAnElementInTheWrongPlaceIsNotLost(t *testing.T) {
 	for result, want := range map[string]checker.Status{"[2,1]": checker.Valid, "[2]": checker.Invalid} {
 		h := parseHistory(t, changes("append", 1, 2)+readOf(result, 2000))
-		v := durability.Check(t.Context(), linearizable.Of(models.List{}), "x", h, nil, checker.Limits{})
+		v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.List{}), "x", h, checker.Limits{})
 		require.Equal(t, want, v.Status, v.Reason)
 	}
 }
@@ -94,7 +94,7 @@ func TestAnElementInTheWrongPlaceIsNotLost(t *testing.T) {
 func TestAnElementThatIsDeliveredLateIsNotLost(t *testing.T) {
 	for drained, want := range map[string]checker.Status{"[1]": checker.Valid, "[]": checker.Invalid} {
 		h := parseHistory(t, changes("enqueue", 1, 1)+"+1 p1 dequeue\n+1 p1 = null\n+2000 p1 drain\n+1 p1 = "+drained)
-		v := durability.Check(t.Context(), linearizable.Of(models.UnorderedQueue{}), "x", h, nil, checker.Limits{})
+		v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.UnorderedQueue{}), "x", h, checker.Limits{})
 		require.Equal(t, want, v.Status, v.Reason)
 	}
 }
@@ -102,13 +102,13 @@ func TestAnElementThatIsDeliveredLateIsNotLost(t *testing.T) {
 func TestARefusedSwapThatTookEffectIsNoLoss(t *testing.T) {
 	h := parseHistory(t, changes("write", 1, 1)+"+1 p0 cas 2 1\n+1 p0 = 2\n+1 p0 cas 3 2\n+1 p0 =\n"+readOf("3", 2000))
 	h.Ops[1].Out.Swapped = false
-	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
 	require.Equal(t, checker.Valid, v.Status, v.Reason)
 }
 
 func TestTheSignatureOfALossFollowsTheFirstLostWrite(t *testing.T) {
 	h := parseHistory(t, changes("add", 1, 1)+readOf("[]", 1000)+changes("add", 2, 2)+readOf("[]", 2000))
-	v := durability.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, checker.Limits{})
 	require.Contains(t, v.Reason, "add of 2")
 
 	run := signature.Run{Nodes: 1, Crashes: []signature.Crash{

@@ -22,8 +22,9 @@ func TestALossIsBlamedOnTheFaultsBetweenItsLastSightingAndItsFirstMiss(t *testin
 	)
 	fault := func(name string) string { return "+1000 cut " + name + "\n+100 healed\n" }
 	explain := func(text string) string {
-		v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, text), nil,
+		v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, text),
 			checker.Limits{})
+
 		require.Equal(t, checker.Invalid, v.Status)
 		return strings.Join(v.Because()[1:], " ")
 	}
@@ -46,7 +47,7 @@ func TestALossIsBlamedOnTheFaultsBetweenItsLastSightingAndItsFirstMiss(t *testin
 func TestAFaultThatEndedBeforeTheWriteIsNotInForceBetween(t *testing.T) {
 	h := parseHistory(t, "+0 leads n3\n+100 cut early\n+1 leads n4\n+100 healed\n+1000 p1 write 1\n+1 p1 =\n"+
 		"+2000 p3 read\n+1 p3 = null\n")
-	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
 	require.Contains(t, strings.Join(v.Because(), " "), "In force since n4 was elected: partition early")
 }
 
@@ -55,7 +56,7 @@ func TestALongListOfFaultsKeepsTheWidest(t *testing.T) {
 		"+1 cut n1,n2,n3\n+1 healed\n+1 p2 read\n+1 p2 = null")
 	nodes := []history.NodeID{"n1", "n2", "n3"}
 	h.Ops[1].Node = "n2"
-	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nodes, checker.Limits{})
+	v := durability.Replicas{Nodes: nodes}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
 	require.Regexp(t, "n1,n2,n3 at .* s; and 4 more", strings.Join(v.Because(), " "))
 }
 

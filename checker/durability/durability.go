@@ -1,7 +1,7 @@
 // Package durability detects the permanent loss of acknowledged writes, which is worse than a stale
 // read.
 //
-// [Check] tests whether a key's acknowledged writes survive until all faults are healed.
+// [Replicas.Check] tests whether a key's acknowledged writes survive until all faults are healed.
 // [DirtyReads] finds unacknowledged values that clients read and that later vanished.
 //
 // In this package, any operation that only observes the object counts as a read, including a refused
@@ -24,7 +24,7 @@ import (
 const (
 	propertyName = "durability"
 	lostForGood  = "acknowledged writes are lost for good"
-	// Missing is the Summary that [Check] reports when it cannot be sure that a loss is permanent. That happens
+	// Missing is the Summary that [Replicas.Check] reports when it cannot be sure that a loss is permanent. That happens
 	// if the final read lacks an acknowledged write, but some node was not queried and might still have the
 	// write. It is also the Summary if [Replicas] suggests that the write has survived, although no read returned it.
 	Missing = "acknowledged writes are missing at the end"
@@ -33,27 +33,6 @@ const (
 	// arrivedLate is the Summary if a read after the final one found the writes.
 	arrivedLate = "acknowledged writes became visible too late"
 )
-
-// Check reports whether acknowledged writes to one key were lost. h holds the key's operations, and all faults
-// and leader changes of the run. p is the object's consistency property, and nodes lists the nodes that may
-// hold a copy.
-//
-// The verdict is Invalid, with a checker.Core as Evidence, in these cases:
-//
-//   - After all faults were healed, a node answered that its data is gone; see history.Op.IsGone.
-//   - After all faults were healed, no read saw an acknowledged write that the last read should have seen.
-//   - Acknowledged writes contradict each other, as when two compare-and-sets replace the same value.
-//
-// A write gets one second to become visible before a read is expected to see it. If a node that was not queried
-// may still have the write, the verdict's Kind is [checker.MissingAtEnd] instead of [checker.LostForGood].
-//
-// The last two cases are also violations of p, and are not checked if p is nil. The verdict is Unknown if p
-// cannot decide within the limits, and Valid otherwise.
-func Check(
-	ctx context.Context, p checker.Keyed, key string, h history.History, nodes []history.NodeID, lim checker.Limits,
-) checker.Verdict {
-	return Replicas{Nodes: nodes}.Check(ctx, p, key, h, lim)
-}
 
 // Replicas describes the copies of a store's data, and the freedom that its promise gives them.
 type Replicas struct {
@@ -73,7 +52,21 @@ type Replicas struct {
 	RefusesUpdates bool
 }
 
-// Check is like the function [Check], but allows for r. If r.Unordered is set, p may be nil for registers and lists.
+// Check reports whether acknowledged writes to one key were lost. h holds the key's operations, and all faults
+// and leader changes of the run. p is the object's consistency property. If r.Unordered is set, p may be nil for
+// registers and lists.
+//
+// The verdict is Invalid, with a checker.Core as Evidence, in these cases:
+//
+//   - After all faults were healed, a node answered that its data is gone; see history.Op.IsGone.
+//   - After all faults were healed, no read saw an acknowledged write that the last read should have seen.
+//   - Acknowledged writes contradict each other, as when two compare-and-sets replace the same value.
+//
+// A write gets one second to become visible before a read is expected to see it. If a node that was not queried
+// may still have the write, the verdict's Kind is [checker.MissingAtEnd] instead of [checker.LostForGood].
+//
+// The last two cases are also violations of p, and are not checked if p is nil. The verdict is Unknown if p
+// cannot decide within the limits, and Valid otherwise.
 func (r Replicas) Check(
 	ctx context.Context, p checker.Keyed, key string, h history.History, lim checker.Limits,
 ) checker.Verdict {

@@ -48,7 +48,7 @@ func TestGoneAfterHealIsViolation(t *testing.T) {
 		{"nothing was acknowledged", []history.Op{doubtful, gone(6)}, checker.Valid},
 	} {
 		h := history.History{Ops: test.ops, Faults: []history.Span{kill}}
-		v := durability.Check(t.Context(), nil, "x", h, nil, checker.Limits{})
+		v := durability.Replicas{}.Check(t.Context(), nil, "x", h, checker.Limits{})
 		require.Equal(t, test.want, v.Status, test.says)
 		if v.Status == checker.Invalid {
 			golden.Says(t, v.Reason)
@@ -126,7 +126,7 @@ func TestLossIsExplainedWithFaults(t *testing.T) {
 +500 healed
 +2000 p1 read
 +10 p1 = 1`)
-	v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, checker.Limits{})
 	require.Equal(t, checker.Invalid, v.Status, v.Reason)
 	golden.Says(t, v.Because())
 	core := checker.CoreOf(v.Evidence)
@@ -146,8 +146,9 @@ func TestALossNamesTheFailoverThatIsNearest(t *testing.T) {
 		"+0 cut n1\n+1 healed\n+0 leads n1\n" + write + "+1 leads n2\n" + look: {"The leader was n1; n2 " +
 			"took over at 0.004 s.", "No fault was in force between."},
 	} {
-		v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, text), nil,
+		v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, text),
 			checker.Limits{})
+
 		require.Equal(t, want, v.Because()[1:], text)
 	}
 }
@@ -196,7 +197,7 @@ func TestPermanentLossDetection(t *testing.T) {
 			"p1 = [1,7]", linearizable.Beginning(models.Set{}, history.Initial{Every: "[7]"}), checker.Valid},
 		{"a transfer", `+0 p0 transfer {"amount":1,"from":0,"to":1}` + "\n+1 p0 =\n+2000 p1 read\n" + `+1 p1 = {"0":5}`, linearizable.Beginning(models.Bank{}, history.Initial{Every: `{"0":5}`}), checker.Invalid},
 	} {
-		v := durability.Check(t.Context(), test.property, "x", parseHistory(t, test.text), nil, checker.Limits{})
+		v := durability.Replicas{}.Check(t.Context(), test.property, "x", parseHistory(t, test.text), checker.Limits{})
 		require.Equal(t, test.want, v.Status, "%s: %s", test.says, v.Reason)
 	}
 }
@@ -208,8 +209,9 @@ func TestPermanentLossNeedsEveryNodeQueried(t *testing.T) {
 		for _, i := range n2 {
 			h.Ops[i].Node = "n2"
 		}
-		v := durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", h, []history.NodeID{"n1", "n2"},
+		v := durability.Replicas{Nodes: []history.NodeID{"n1", "n2"}}.Check(t.Context(), linearizable.Of(models.Register{}), "x", h,
 			checker.Limits{})
+
 		require.Equal(t, checker.Invalid, v.Status)
 		return append([]string{string(v.Kind)}, v.Because()...)
 	}
@@ -230,7 +232,7 @@ func TestGoneAgainAfterASuccessIsViolation(t *testing.T) {
 		{ID: 2, In: read, Out: history.Output{Value: "1"}, Outcome: history.OK, Invoke: 4, Complete: 5},
 		{ID: 3, In: read, Outcome: history.Failed, Err: history.Gone, Invoke: 6, Complete: 7},
 	}
-	v := durability.Check(t.Context(), nil, "x", history.History{Ops: ops}, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), nil, "x", history.History{Ops: ops}, checker.Limits{})
 	require.Equal(t, checker.Invalid, v.Status)
 	require.Equal(t, ops[3], checker.CoreOf(v.Evidence).Culprit)
 }

@@ -31,7 +31,7 @@ func TestALossIsDescribedWithoutACore(t *testing.T) {
 		{ID: 1, In: history.Input{F: history.Read}, Outcome: history.OK, Invoke: 2, Complete: 3,
 			Start: time.Minute, End: time.Minute},
 	}}
-	v := durability.Check(t.Context(), withoutEvidence{linearizable.Of(models.Register{})}, "", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), withoutEvidence{linearizable.Of(models.Register{})}, "", h, checker.Limits{})
 	require.Equal(t, checker.Invalid, v.Status)
 	require.Contains(t, v.Reason, "it found nothing")
 }
@@ -42,6 +42,6 @@ func TestAWatchIsNoAcknowledgedWrite(t *testing.T) {
 			{In: history.Input{F: f, Value: "0"}, Outcome: history.OK, Complete: 1},
 			{ID: 1, In: history.Input{F: history.Read}, Outcome: history.Failed, Err: history.Gone, Invoke: 2, Complete: 3},
 		}}
-		require.Equal(t, want, durability.Check(t.Context(), nil, "", h, nil, checker.Limits{}).Status, f)
+		require.Equal(t, want, durability.Replicas{}.Check(t.Context(), nil, "", h, checker.Limits{}).Status, f)
 	}
 }

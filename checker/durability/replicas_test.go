@@ -38,7 +38,7 @@ func TestWriteThatArrivesLaterLeavesOnlyAStaleRead(t *testing.T) {
 func TestWronglyAcceptedSwapIsNotCalledALoss(t *testing.T) {
 	const finalRead = "+2000 p2 read\n+1 p2 = 2\n"
 	check := func(script string) checker.Verdict {
-		return durability.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, script), nil, checker.Limits{})
+		return durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Register{}), "x", parseHistory(t, script), checker.Limits{})
 	}
 
 	ofEmptyKey := check("+0 p0 cas 2 1\n+1 p0 =\n" + finalRead)
@@ -123,6 +123,6 @@ func TestAllLostElementsAreCounted(t *testing.T) {
 	}
 	h := parseHistory(t, script.String()+"+2000 p1 read\n+1 p1 = [0,1]\n")
 
-	v := durability.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, nil, checker.Limits{})
+	v := durability.Replicas{}.Check(t.Context(), linearizable.Of(models.Set{}), "x", h, checker.Limits{})
 	require.Contains(t, v.Because()[1], "23 acknowledged writes of x are missing")
 }

@@ -38,6 +38,7 @@ import (
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/judge"
 	"senkei/internal/check/pipeline"
 	"senkei/internal/harness/rundir"
 	"senkei/internal/run/binaries"
@@ -107,7 +108,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case isUsageError(err):
 		printError("See `senkei --help`, or `senkei COMMAND --help`.\n")
 		return cli.ExitUsage
-	case errors.Is(err, harness.ErrCheckTimeout), errors.Is(err, harness.ErrInterrupted), cancelled:
+	case errors.Is(err, judge.ErrCheckTimeout), errors.Is(err, judge.ErrInterrupted), cancelled:
 		printError("UNKNOWN: not checked; no file was changed.\n")
 		return cli.ExitUnknown
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):

@@ -35,9 +35,6 @@ func (c Client) Apply(ctx context.Context, r Rules) error {
 	if err != nil {
 		return err
 	}
-	if applied.BothWays == nil {
-		want.BothWays = nil // an agent of an older release ignores the field, but still cuts the links
-	}
 	if !reflect.DeepEqual(applied, want) {
 		return fmt.Errorf("asked the agent for the rules %v, it has %v", want, applied)
 	}

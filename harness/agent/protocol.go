@@ -16,11 +16,9 @@ import (
 // one agent sends numbered packets, and another agent reports which of them arrived.
 
 const (
-	// Port is the agent's default TCP control port. TestPort is its UDP and TCP port for link tests.
-	Port     = 7070
-	TestPort = 7071
-	// PortEnv names the environment variable that replaces Port, so that the store may use Port and TestPort. The
-	// port after the given one then replaces TestPort.
+	// Port is the agent's default TCP control port. The next port is its UDP and TCP port for link tests.
+	Port = 7070
+	// PortEnv names the environment variable that replaces Port, so that the store may use both default ports.
 	PortEnv = "SENKEI_AGENT_PORT"
 	// TokenEnv names the environment variable that holds the bearer token.
 	TokenEnv = "SENKEI_AGENT_TOKEN"

@@ -54,7 +54,6 @@ func TestDirectedPlansTriggerTheirBugs(t *testing.T) {
 		r := runHunt(t, senkei, bug.Name, "--directed")
 		require.Equal(t, bug.FoundBy, r.Directed, "the plan of %s; `senkei bugs find %s --plans node/bugs` looks "+
 			"for another one", r.Bug, r.Bug)
-		require.Equal(t, 1, r.Tries, "`senkei replay %s` runs the plan only once", bug.Name)
 
 		rule, _ := sim.FindRule(r.Directed)
 		require.True(t, r.Directed == r.Plan.Class || rule.Succeeds(r.Plan.Class),

@@ -32,12 +32,10 @@ type Result struct {
 	// Directed is the result of the bug's directed test, a saved test plan that is designed to trigger the bug.
 	// It holds the kind of failure that the plan caused, such as "linearizability", or "" if
 	// the plan passed.
-	Directed string `json:"directed"`
-	// Tries is how many times Plan was run: 1, or 0 if there is none. Earlier releases retried with other seeds.
-	Tries   int                 `json:"tries"`
-	Plan    *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
-	New     bool                `json:"new,omitempty"`     // whether this hunt derived Plan
-	Picture string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
+	Directed string              `json:"directed"`
+	Plan     *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
+	New      bool                `json:"new,omitempty"`     // whether this hunt derived Plan
+	Picture  string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
 
 	Runs   int            `json:"runs"`
 	Digest uint64         `json:"digest"` // checksum of all runs; see seedloop.Digest
@@ -162,7 +160,7 @@ func (h *hunter) runSavedPlan() error {
 
 	chosen.Put(h.number)
 	r := &h.result
-	r.Plan, r.Tries = given, 1
+	r.Plan = given
 	r.Directed = simulation.Run(given.Plan, w, h.options).Class
 	if r.Directed == h.bug.FoundBy {
 		h.drawPicture(given.Plan, w)
@@ -203,7 +201,7 @@ func (h *hunter) replacePlan(p simulation.Plan, o simulation.Outcome) {
 
 	r := &h.result
 	r.Plan, r.New = &failure, true
-	r.Directed, r.Tries = o.Class, 1
+	r.Directed = o.Class
 }
 
 // search runs the random plan of each seed, in order. It stops early once Order.Enough runs have failed.

@@ -56,7 +56,7 @@ func TestWritesThatWereSentUnderALoadShowAnOutage(t *testing.T) {
 	partly := measure(load, 16*time.Second, withoutOps(writesFailingAt("n2"), 6, 10))
 	require.InDelta(t, 2, partly.Healthy.Silence.Seconds(), 0.2)
 
-	promising := Availability{Nodes: five, Applied: load, Periods: Periods(load, five, 16*time.Second), Within: 3 * time.Second}
+	promising := Availability{Nodes: five, Applied: load, Periods: periodsOf(load, five, 16*time.Second), Within: 3 * time.Second}
 	require.Equal(t, checker.Unknown, scan(promising, history.History{Ops: writesFailingAt("n2")}).Status)
 	require.Equal(t, checker.Unknown, scan(promising, history.History{Ops: withoutOps(writesFailingAt("n2"), 4, 6)}).Status)
 	require.Equal(t, checker.Valid, scan(promising, history.History{Ops: withoutOps(writesFailingAt("n2"), 6, 10)}).Status)

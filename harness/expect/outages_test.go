@@ -30,7 +30,7 @@ func writesFailing(end int, intervals ...[2]int) (ops []history.Op) {
 }
 
 func measure(applied nemesis.Schedule, end time.Duration, ops []history.Op) *checker.Availability {
-	a := Availability{Nodes: five, Applied: applied, Periods: Periods(applied, five, end), Within: time.Minute}
+	a := Availability{Nodes: five, Applied: applied, Periods: periodsOf(applied, five, end), Within: time.Minute}
 	return checker.AvailabilityOf(scan(a, history.History{Ops: ops}))
 }
 

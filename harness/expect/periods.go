@@ -47,13 +47,7 @@ type Period struct {
 //
 // A fault counts from its confirmation by a probe until its healing begins. While it is still being injected,
 // it may or may not be in force. During that time it can lower the Health to [Unclear], but never to [Lost].
-func Periods(applied nemesis.Schedule, nodes []history.NodeID, end time.Duration) []Period {
-	return PeriodsOfRoles(applied, cluster.Roles{}.For(nodes), end)
-}
-
-// PeriodsOfRoles is like [Periods], but for a store that has several kinds of node, such as storage nodes and
-// proxies.
-func PeriodsOfRoles(applied nemesis.Schedule, roles cluster.Roles, end time.Duration) []Period {
+func Periods(applied nemesis.Schedule, roles cluster.Roles, end time.Duration) []Period {
 	return PeriodsWithDowntimes(applied, nil, roles, end)
 }
 
@@ -64,7 +58,7 @@ type Downtime struct {
 	From, To time.Duration
 }
 
-// PeriodsWithDowntimes is like [PeriodsOfRoles], but also heeds the nodes' downtimes.
+// PeriodsWithDowntimes is like [Periods], but also heeds the nodes' downtimes.
 func PeriodsWithDowntimes(applied nemesis.Schedule, downtimes []Downtime, roles cluster.Roles, end time.Duration) []Period {
 	return findPeriods(applied, downtimes, roles, end, Unclear)
 }

@@ -43,7 +43,7 @@ func TestPeriodHealth(t *testing.T) {
 		for _, f := range c.faults {
 			s = append(s, nemesis.Step{At: time.Second, For: time.Second, Fault: f})
 		}
-		periods := Periods(s, five, 3*time.Second)
+		periods := periodsOf(s, five, 3*time.Second)
 		require.Equal(t, c.want, periods[min(1, len(periods)-1)].Health, name)
 		require.Equal(t, Healthy, periods[0].Health, name)
 		require.Equal(t, 3*time.Second, periods[len(periods)-1].To, name)
@@ -57,7 +57,7 @@ func TestAvailabilityReportsGapsAndQuorumViolations(t *testing.T) {
 	}
 	var said golden.Sentences
 	judge := func(voters bool, ops ...history.Op) checker.Verdict {
-		p := Availability{Nodes: five, Applied: applied, Periods: Periods(applied, five, 12*time.Second), Within: 1500 * time.Millisecond, Voters: voters}
+		p := Availability{Nodes: five, Applied: applied, Periods: periodsOf(applied, five, 12*time.Second), Within: 1500 * time.Millisecond, Voters: voters}
 		return scan(p, history.History{Ops: ops})
 	}
 	served := []history.Op{
@@ -92,7 +92,7 @@ func TestAvailabilityReportsGapsAndQuorumViolations(t *testing.T) {
 func TestAvailabilityOfSingleNode(t *testing.T) {
 	one := []history.NodeID{"n1"}
 	applied := nemesis.Schedule{{At: 2 * time.Second, For: 4 * time.Second, Fault: nemesis.Kill{Targets: on("n1")}}}
-	p := Availability{Nodes: one, Applied: applied, Periods: Periods(applied, one, 8*time.Second), Within: time.Minute}
+	p := Availability{Nodes: one, Applied: applied, Periods: periodsOf(applied, one, 8*time.Second), Within: time.Minute}
 	v := scan(p, history.History{Ops: []history.Op{write(0, 0.1, history.OK), write(4, 4.1, history.Failed), write(7, 7.1, history.OK)}})
 	golden.Equal(t, "single", strings.Join(v.Because(), "\n")+"\n")
 }
@@ -100,13 +100,13 @@ func TestAvailabilityOfSingleNode(t *testing.T) {
 func TestFaultCountsFromItsInjection(t *testing.T) {
 	// The fault is confirmed at 4 s, long after the next leader began to answer.
 	kill := nemesis.Schedule{{Begun: 3 * time.Second, At: 4 * time.Second, For: 2 * time.Second, Fault: nemesis.Kill{Targets: on("n1")}}}
-	p := Availability{Nodes: five, Applied: kill, Periods: Periods(kill, five, 8*time.Second), Within: time.Minute}
+	p := Availability{Nodes: five, Applied: kill, Periods: periodsOf(kill, five, 8*time.Second), Within: time.Minute}
 	v := scan(p, history.History{Ops: []history.Op{write(3, 3.1, history.OK), write(3.2, 3.6, history.OK), write(3.9, 4, history.OK), write(4.1, 4.2, history.OK)}})
 	require.Equal(t, 500*time.Millisecond, checker.AvailabilityOf(v).Recoveries[0].Took)
 
 	kill[0].Fault = nemesis.Kill{Targets: on("n1", "n2", "n3")}
 	var health []Health
-	for _, p := range Periods(kill, five, 8*time.Second) {
+	for _, p := range periodsOf(kill, five, 8*time.Second) {
 		health = append(health, p.Health)
 	}
 	require.Equal(t, []Health{Healthy, Unclear, Lost, Healthy}, health, "nobody knows when a majority died before it was seen dead")
@@ -114,7 +114,7 @@ func TestFaultCountsFromItsInjection(t *testing.T) {
 
 func TestHarnessStallIsNotDowntime(t *testing.T) {
 	ops := history.History{Ops: []history.Op{write(0, 0.1, history.OK), write(2, 2.1, history.Unknown), write(11, 11.1, history.OK)}}
-	p := Availability{Periods: Periods(nil, five, 12*time.Second), Within: 3 * time.Second}
+	p := Availability{Periods: periodsOf(nil, five, 12*time.Second), Within: 3 * time.Second}
 	for at := time.Duration(0); at < 12*time.Second; at += 500 * time.Millisecond {
 		p.Observations = append(p.Observations, Observation{Asked: at})
 	}
@@ -134,7 +134,7 @@ func TestALateFaultLeavesEarlierOnesOfItsKindTested(t *testing.T) {
 		}
 		applied := nemesis.Schedule{early, step}
 		p := Availability{
-			Nodes: five, Applied: applied, Periods: Periods(applied, five, 4*time.Second), Within: time.Second,
+			Nodes: five, Applied: applied, Periods: periodsOf(applied, five, 4*time.Second), Within: time.Second,
 			ClientsEnd: 4 * time.Second,
 		}
 		v := scan(p, history.History{Ops: []history.Op{write(2.5, 2.6, history.OK), write(3.5, 3.6, history.OK)}})
@@ -156,7 +156,7 @@ func TestHitsAreCountedByRole(t *testing.T) {
 		{"all", nemesis.Pause{Targets: on(five...)}},
 	} {
 		applied := nemesis.Schedule{{At: 2 * time.Second, For: time.Second, Fault: c.fault, Led: "n1"}}
-		p := Availability{Nodes: five, Applied: applied, Periods: Periods(applied, five, 4*time.Second), Within: time.Second}
+		p := Availability{Nodes: five, Applied: applied, Periods: periodsOf(applied, five, 4*time.Second), Within: time.Second}
 		v := scan(p, history.History{Ops: []history.Op{write(2.5, 2.6, history.OK), write(3.5, 3.6, history.OK)}})
 		require.Equal(t, []checker.Hit{{Kind: c.fault.Kind(), Role: c.role, Times: 1, Operations: 1}}, checker.AvailabilityOf(v).Hits, "%s", c.fault)
 		require.Equal(t, checker.Valid, v.Status, v.Reason)
@@ -170,7 +170,7 @@ func TestHitsAreCountedByRole(t *testing.T) {
 }
 
 func TestNoGapWithoutSuccessfulWrite(t *testing.T) {
-	p := Availability{Nodes: five, Periods: Periods(nil, five, 2*time.Second), Within: time.Minute}
+	p := Availability{Nodes: five, Periods: periodsOf(nil, five, 2*time.Second), Within: time.Minute}
 	v := scan(p, history.History{Ops: []history.Op{write(0, 1, history.Unknown)}})
 	golden.Says(t, v.Because())
 }
@@ -179,7 +179,12 @@ func TestAPromptRestartIsTestedByTheOperationsAfterIt(t *testing.T) {
 	ops := history.History{Ops: []history.Op{write(0, 0.1, history.OK), write(2.5, 2.6, history.OK)}}
 	for down, want := range map[time.Duration]checker.Status{100 * time.Millisecond: checker.Valid, time.Second: checker.Unknown} {
 		applied := nemesis.Schedule{{At: time.Second, For: down, Fault: nemesis.Kill{Targets: on("n1")}}}
-		p := Availability{Nodes: five, Applied: applied, Periods: Periods(applied, five, 3*time.Second), Within: time.Minute}
+		p := Availability{Nodes: five, Applied: applied, Periods: periodsOf(applied, five, 3*time.Second), Within: time.Minute}
 		require.Equal(t, want, scan(p, ops).Status, down)
 	}
+}
+
+// periodsOf returns the periods of a cluster whose nodes have no roles.
+func periodsOf(applied nemesis.Schedule, nodes []history.NodeID, end time.Duration) []Period {
+	return Periods(applied, cluster.Roles{}.For(nodes), end)
 }

@@ -39,7 +39,7 @@ func TestHealthFollowsTheRoleWithTheQuorum(t *testing.T) {
 		applied, err := nemesis.ReadSchedule(strings.NewReader("- {at: 0s, for: 1s, fault: "+c.fault+"}"),
 			nemesis.Kinds())
 		require.NoError(t, err)
-		require.Equal(t, []Period{{0, time.Second, c.health}}, PeriodsOfRoles(applied, c.roles, time.Second), c.fault)
+		require.Equal(t, []Period{{0, time.Second, c.health}}, Periods(applied, c.roles, time.Second), c.fault)
 		var leader history.NodeID
 		if len(c.roles.LeaderNodes()) > 0 {
 			leader = "p1"

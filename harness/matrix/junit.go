@@ -10,10 +10,6 @@ import (
 	"senkei/internal/check/signature"
 )
 
-// JUnitMark appears near the beginning of the output of WriteJUnit. It lets Senkei recognize its own earlier
-// output, which is safe to overwrite.
-const JUnitMark = `name="senkei matrix `
-
 // WriteJUnit writes the outcomes as JUnit XML, with one test case per outcome. Violation becomes a JUnit
 // failure, Unknown and Failed become errors, and NotOffered becomes a skipped test. So does a starved run
 // that other seeds make up for; see [Worst].

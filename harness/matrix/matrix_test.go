@@ -171,7 +171,6 @@ node    local    kill    unknown               -
 func TestJUnitPassesOnlyValidCells(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, WriteJUnit(&out, "m", outcomes()))
-	require.Contains(t, out.String()[:200], JUnitMark)
 	require.NotContains(t, out.String(), "\x1b")
 	type problem struct {
 		Type    string `xml:"type,attr"`

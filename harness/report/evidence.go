@@ -54,9 +54,6 @@ func (v *evidenceView) Core(c *checker.Core) {
 		return
 	}
 	v.marked = &highlights{key: c.Key, ops: c.Ops, culprit: c.Culprit}
-	if v.report.CoreIsPrefix { // the labels of a whole prefix would cover the timeline
-		v.marked.ops = []history.Op{c.Culprit}
-	}
 }
 
 // focusOnLoss reduces the reads of c to the lost element.
@@ -103,10 +100,9 @@ type step struct{ Op, Who, Reason string }
 // Limits on the explanation of a violation. It has some sentences, a legal order of operations, and a list of
 // operations that cannot extend that order (the "refused" ones).
 const (
-	maxSentences   = 20
-	maxOrder       = 60
-	maxPrefixOrder = 10 // replaces maxOrder if the core is a whole prefix
-	maxRefused     = 40
+	maxSentences = 20
+	maxOrder     = 60
+	maxRefused   = 40
 )
 
 func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *explanation {
@@ -121,11 +117,7 @@ func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *exp
 	for _, op := range e.Ops {
 		core[op.ID] = op
 	}
-	listed := maxOrder
-	if r.CoreIsPrefix {
-		listed = maxPrefixOrder
-	}
-	f.From = max(len(e.Order)-listed, 0) + 1
+	f.From = max(len(e.Order)-maxOrder, 0) + 1
 	labels := viewBuilder{core: e, report: r}
 	for _, id := range e.Order[f.From-1:] {
 		f.Order = append(f.Order, step{Op: labels.selectionLabel(core[id]), Who: describeClient(core[id])})

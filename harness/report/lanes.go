@@ -175,9 +175,6 @@ func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeA
 		case look.class != classDown:
 		case f.Kind != restartKind:
 			bounds = crashBounds(n, bounds, answers)
-			if back := r.Restarted[f.From].Microseconds(); back > bounds[3].us {
-				bounds[3] = eventAt(back)
-			}
 		case len(answers.pollsOf(n)) > 0:
 			// A restart may take its nodes in turn. The history does not say when, but each then misses its polls.
 			begin, end := answers.longestSilence(n, from, max(answers.downUntil(n, confirmed), to))

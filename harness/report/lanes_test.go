@@ -64,9 +64,6 @@ func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
 		"unpolled": "killed 2-3",
 	}, lanesOf(r))
 	require.Equal(t, "9.000 s", newPage(r).Faults[0].To, "the table has the last node's time")
-
-	r.Restarted = map[int]time.Duration{r.History.Faults[0].From: seconds(6)}
-	require.Equal(t, "killed 2-6", lanesOf(r)["unpolled"])
 }
 
 func TestAnUnpolledNodeIsDownOnlyWhileRequestsFail(t *testing.T) {

@@ -57,9 +57,6 @@ type Report struct {
 	// PorcupinePicture is the name of the file next to the page that has Porcupine's picture of one key. If the
 	// verdict has a violation on a key, it must be that key. It may be empty.
 	PorcupinePicture string
-	// CoreIsPrefix is true if the evidence was not minimized, and holds every operation up to the violation.
-	// The page then shows only the last few.
-	CoreIsPrefix bool
 	// Consistency holds the verdicts on the weaker consistency models, or is nil if those models were not checked.
 	Consistency *consistency.Judgement
 	// Expectations holds the verdicts on the expectations that the fault schedule states. Each has a Reason.
@@ -80,8 +77,6 @@ type Report struct {
 	// AnsweredPolls lists the status polls that a node answered. A crashed node is drawn as down until it answers a poll
 	// or a client again.
 	AnsweredPolls []NodePeriod
-	// Restarted may hold a later time for the nodes of a crash, by the fault's Span.From.
-	Restarted map[int]time.Duration
 	// Downtimes lists the periods in which a node was down although no fault kept it down.
 	Downtimes []NodePeriod
 	// CrashKinds lists the user's own kinds of fault that end their targets' processes.

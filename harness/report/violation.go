@@ -75,7 +75,6 @@ const (
 	viewBarH    = 28.0
 	viewRowH    = 36.0
 	maxViewOps  = 30
-	minViewOps  = 8
 	maxUnfolded = 5   // a proof of so few operations is shown whole at once
 	charWidth   = 7.4 // width of one character of the 12 px monospaced font
 )
@@ -134,12 +133,7 @@ func newViolationViews(e *checker.Core, r Report, c clock, nodes *nodeHistory) (
 		return v.draw()
 	}
 
-	// If the evidence was not minimized, it holds every operation from the start of the history up to the
-	// violation. The early ones rarely matter, so drop them until the drawing is legible.
 	proof = layOut(maxViewOps, true)
-	for limit := maxViewOps - 1; r.CoreIsPrefix && proof.Crowded && limit >= minViewOps; limit-- {
-		proof = layOut(limit, true)
-	}
 
 	// Each transaction of a cycle is needed to close it, so none is folded away.
 	isShort := len(proof.Bars) <= maxUnfolded && !proof.Crowded
@@ -172,11 +166,7 @@ func (v *viewBuilder) describeProof() {
 	}
 
 	if drawn, all := len(v.ops), len(v.core.Ops)+len(v.core.Picture.Origins); drawn < all {
-		whole := "core"
-		if v.report.CoreIsPrefix {
-			whole = "prefix"
-		}
-		v.addNote(fmt.Sprintf("%s of %s operations of the %s are drawn.", textfmt.Number(drawn), textfmt.Number(all), whole))
+		v.addNote(fmt.Sprintf("%s of %s operations of the core are drawn.", textfmt.Number(drawn), textfmt.Number(all)))
 	}
 }
 

@@ -102,13 +102,3 @@ func finalReads(reads []history.Input, clients int) *planGenerator {
 	r.retries, r.first = true, history.Readers
 	return r
 }
-
-// Slot maps a process number in the history to the index of the client that ran the process. The ordinary
-// clients have the indexes 0 to p.Clients-1. The reads at the end of a run are made by extra clients, whose
-// indexes start at p.Clients.
-func (p Plan) Slot(of history.Process) int {
-	if of >= history.Readers {
-		return p.Clients + int(of-history.Readers)%len(p.Nodes)
-	}
-	return int(of) % p.Clients
-}

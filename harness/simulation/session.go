@@ -97,9 +97,6 @@ func (s *Session) Settling() bool { return s.Now() >= s.plan.Safety }
 // Outcome returns the run's result, or nil until the run is over.
 func (s *Session) Outcome() *Outcome { return s.outcome }
 
-// InForce returns a description of each active fault.
-func (s *Session) InForce() []string { return s.runner.injector.InForce() }
-
 // Intervene adds an intervention. The intervention's time must not be before the current time, or before any
 // intervention that is already in the plan.
 func (s *Session) Intervene(i Intervention) {

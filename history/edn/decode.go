@@ -54,7 +54,7 @@ func (d *decoder) read(r io.Reader, o Options) error {
 			if p.hasKey() {
 				e.Key, _ = d.internKey(&p.key)
 			}
-			d.assembler.Preview(&e, nil)
+			d.assembler.Preview(&e)
 			d.observeCollectionResult(p)
 		}
 		if found, keyed := d.assembler.Numbered(); found && !d.keyed {

@@ -148,7 +148,7 @@ func TestACertificateThatOthersWouldRefuseIsRefusedAtTheStart(t *testing.T) {
 		"certificate has expired":                        {Certificate: a.Sign(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) }, "n1"), CAs: a.Pool()},
 		"the certificate for other servers cannot be":    {Certificate: tls.Certificate{Certificate: [][]byte{{1}}}, CAs: a.Pool()},
 	} {
-		_, err := Listen("127.0.0.1:0", Config{ID: "n1", Security: s, Deliver: func(raft.ID, []byte) {}})
+		_, err := newOnFreePort(t, Config{ID: "n1", Security: s, Deliver: func(raft.ID, []byte) {}})
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -71,20 +71,6 @@ type PeerStats struct {
 	Dropped  uint64 // passed to Send but discarded; after a failed write, some may still have arrived
 }
 
-// Listen opens addr, host:port, and starts a transport on it.
-func Listen(addr string, cfg Config) (*Transport, error) {
-	listener, err := net.Listen("tcp", addr)
-	if err != nil {
-		return nil, fmt.Errorf("listen for peers: %w", err)
-	}
-	t, err := New(listener, cfg)
-	if err != nil {
-		_ = listener.Close() // the error that matters is the first one
-		return nil, err
-	}
-	return t, nil
-}
-
 // New starts a transport on a TCP listener. Close closes the listener.
 func New(listener net.Listener, cfg Config) (*Transport, error) {
 	if err := cfg.validate(); err != nil {

@@ -291,16 +291,22 @@ func TestNewRefusesAConfigurationThatCannotWork(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, err := Listen("127.0.0.1:0", c.cfg)
+			_, err := newOnFreePort(t, c.cfg)
 			require.ErrorContains(t, err, c.want)
 		})
 	}
-	_, err := Listen("127.0.0.1:none", Config{ID: "n1", Deliver: deliver})
-	require.ErrorContains(t, err, "listen for peers: ")
 }
 
-func TestListenServesItsAddress(t *testing.T) {
-	tr, err := Listen("127.0.0.1:0", Config{ID: "n1", Deliver: func(raft.ID, []byte) {}})
+// newOnFreePort calls New with a listener on a free port.
+func newOnFreePort(t *testing.T, cfg Config) (*Transport, error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = listener.Close() }) // a transport that started has closed it already
+	return New(listener, cfg)
+}
+
+func TestTransportServesItsAddress(t *testing.T) {
+	tr, err := newOnFreePort(t, Config{ID: "n1", Deliver: func(raft.ID, []byte) {}})
 	require.NoError(t, err)
 	conn, err := net.Dial("tcp", tr.Addr().String())
 	require.NoError(t, err)

@@ -139,7 +139,7 @@ func (r *referenceIncarnation) step(now time.Duration, inputs []input) {
 		s.progressedAt = w.now
 	}
 	r.replica.Look(&r.view)
-	r.program.ledger.SteppedWithLog(s.id, r.effects, s.status, r.view.Entries)
+	r.program.ledger.Stepped(s.id, r.effects, s.status, r.view.Entries)
 	r.checkStep(now)
 	if w.isChecking() && w.opts.Replica.Lease > 0 {
 		r.checkReadLease(now, inputs, hard)

@@ -17,7 +17,7 @@ import (
 // systemWith returns the system of tinyDescription with more fields, in a folder of its own.
 func systemWith(t *testing.T, fields string) (sys cluster.System, folder string) {
 	folder = t.TempDir()
-	d, err := Read([]byte(tinyDescription+fields), "tiny.yaml", folder)
+	d, err := Read([]byte(tinyDescription+fields), "tiny.yaml", folder, nil)
 	require.NoError(t, err)
 	return New(d, Options{}), folder
 }

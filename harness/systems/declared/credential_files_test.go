@@ -20,7 +20,7 @@ func readProject(t *testing.T, folder string, files map[string]string) *Descript
 	}
 
 	const fields = "processes: {server: {binary: sh, args: ['{{.Folder}}/conf', '{{.Folder}}']}}\nworkload: {run: [python3, load.py]}"
-	d, err := Read([]byte(plainDescription+fields), "plain.yaml", folder)
+	d, err := Read([]byte(plainDescription+fields), "plain.yaml", folder, nil)
 	require.NoError(t, err)
 	return d
 }

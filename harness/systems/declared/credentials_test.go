@@ -43,7 +43,7 @@ func TestCredentialsAreSecretsHoweverTheyAreGiven(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()
 			require.NoError(t, os.WriteFile(filepath.Join(folder, "a"), []byte(c.file), 0o600))
-			d, err := Read([]byte(plainDescription+c.fields), "plain.yaml", folder)
+			d, err := Read([]byte(plainDescription+c.fields), "plain.yaml", folder, nil)
 			require.NoError(t, err)
 			require.NotContains(t, d.redact("saw "+planted), planted)
 			require.Equal(t, plainDescription, d.redact(plainDescription))
@@ -83,7 +83,7 @@ func TestExportedCredentialsGiveTheSameDescription(t *testing.T) {
 processes: {server: {binary: sh}}
 clients: {password: "{{.Vars.p}}"}`)
 	export := func(password string) []string {
-		d, err := ReadWith(text, "plain.yaml", "/", map[string]string{"p": password, "mode": "b"})
+		d, err := Read(text, "plain.yaml", "/", map[string]string{"p": password, "mode": "b"})
 		require.NoError(t, err)
 		overrides := []string{"mode=b", "p=" + password}
 		require.NoError(t, d.ExportSecrets(overrides))
@@ -93,12 +93,12 @@ clients: {password: "{{.Vars.p}}"}`)
 	require.Equal(t, []string{"mode=b", "p=env:SENKEI_SET_P_2"}, export("1"))
 
 	stored := map[string]string{"p": "env:SENKEI_SET_P"}
-	d, err := ReadWith(text, "plain.yaml", "/", stored)
+	d, err := Read(text, "plain.yaml", "/", stored)
 	require.NoError(t, err)
 	require.Equal(t, "sesame", d.Clients.Password.text)
 
 	t.Setenv("SENKEI_SET_P", "")
-	d, err = ReadWith(text, "plain.yaml", "/", stored)
+	d, err = Read(text, "plain.yaml", "/", stored)
 	require.NoError(t, err)
 	require.ErrorContains(t, d.CheckSecrets(), "pass --set p=VALUE again")
 }

@@ -52,7 +52,7 @@ func TestEndpointsHaveSeveralForms(t *testing.T) {
 func TestEndpointsReplaceBorrowedProcesses(t *testing.T) {
 	for _, name := range []string{"etcd", "postgresql", "mariadb", "redis-cluster"} {
 		text := []byte("like: " + name + "\nvars: {at: ''}\nendpoints: '{{.Vars.at}}'\n")
-		d, err := ReadWith(text, "live.yaml", "/", map[string]string{"at": "127.0.0.1:1,127.0.0.1:2"})
+		d, err := Read(text, "live.yaml", "/", map[string]string{"at": "127.0.0.1:1,127.0.0.1:2"})
 		require.NoError(t, err, name)
 		require.True(t, d.IsRunning())
 		require.Empty(t, d.Programs())
@@ -76,7 +76,7 @@ func TestMistakesInEndpointsAreExplained(t *testing.T) {
 		"like: nats\nendpoints: {a: 'localhost:1'}":            "endpoint a has no address for the port http",
 		strings.Replace(runningDescription, "{{.Key}}", "", 1): "register write does not use its key",
 	} {
-		_, err := Read([]byte(text), "live.yaml", "/")
+		_, err := Read([]byte(text), "live.yaml", "/", nil)
 		require.ErrorContains(t, err, want)
 		require.NotContains(t, err.Error(), "secret")
 	}

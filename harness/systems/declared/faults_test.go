@@ -41,10 +41,10 @@ func TestMistakesInFaultsAreExplained(t *testing.T) {
 		`{none: {inject: [a]}}`:               "another name",
 		`{"a,b": {inject: [a]}}`:              "is not a valid fault name",
 	} {
-		_, err := Read([]byte(runningDescription+"faults: "+faults), "live.yaml", "/")
+		_, err := Read([]byte(runningDescription+"faults: "+faults), "live.yaml", "/", nil)
 		require.ErrorContains(t, err, want, faults)
 	}
 	cache := strings.Replace(runningDescription, "linearizable", "linearizable, crash: keeps-nothing", 1)
-	_, err := Read([]byte(cache+"faults: {kill: {inject: [a]}}"), "live.yaml", "/")
+	_, err := Read([]byte(cache+"faults: {kill: {inject: [a]}}"), "live.yaml", "/", nil)
 	require.ErrorContains(t, err, "add effect")
 }

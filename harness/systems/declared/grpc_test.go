@@ -51,7 +51,7 @@ func tryReadGRPC(t *testing.T, clients string, replacements ...string) (*Descrip
 	folder, err := filepath.Abs("testdata/proto")
 	require.NoError(t, err)
 	text := strings.NewReplacer(append(replacements, "CLIENTS", clients)...).Replace(grpcRegister)
-	return Read([]byte(text), "kv.yaml", folder)
+	return Read([]byte(text), "kv.yaml", folder, nil)
 }
 
 func readGRPC(t *testing.T, clients string, replacements ...string) *Description {

@@ -55,11 +55,11 @@ func TestSchemaMatchesFields(t *testing.T) {
 	require.NoError(t, json.Unmarshal(Schema(), &schema))
 	require.Equal(t, []string{"system", "promise"}, schema.AnyOf[0].Required)
 	for name := range schema.Properties {
-		_, err := Read([]byte(name+": {}\n"), "x.yaml", "/")
+		_, err := Read([]byte(name+": {}\n"), "x.yaml", "/", nil)
 		require.NotContains(t, err.Error(), "unknown field", name)
 	}
 	require.Contains(t, schema.Properties["leader"].Properties, "http", "fields that structs share")
-	_, err := Read([]byte("nonesuch: 1\n"), "x.yaml", "/")
+	_, err := Read([]byte("nonesuch: 1\n"), "x.yaml", "/", nil)
 	require.ErrorContains(t, err, "nonesuch")
 }
 

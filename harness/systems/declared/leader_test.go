@@ -75,7 +75,8 @@ func TestStatusKeepsALeadersNameThatNoNodeHas(t *testing.T) {
 
 func TestStateRequiresAppliedIndex(t *testing.T) {
 	_, err := Read([]byte(strings.Replace(fakeStoreDescription, `leader: leader}`,
-		`leader: leader, commit: c, state: s}`, 1)), "store.yaml", ".")
+		`leader: leader, commit: c, state: s}`, 1)), "store.yaml", ".", nil)
+
 	golden.Says(t, err)
 }
 

@@ -27,7 +27,7 @@ func TestMistakesInLogsAreExplained(t *testing.T) {
 		"like: etcd\nlogs: {fail: ['(']}":            "not a regular expression",
 		"like: etcd\nlogs: {antithesis: '{{.Key}}'}": "cannot be filled in",
 	} {
-		_, err := Read([]byte(text), "live.yaml", "/")
+		_, err := Read([]byte(text), "live.yaml", "/", nil)
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -113,7 +113,7 @@ func TestMistakesInMaintenanceAndChoicesAreExplained(t *testing.T) {
 		"vars: {a: 1}\nchoices: {a: []}":                        "no values",
 		"vars: {a: 1}\nchoices: {a: [3]}\nnodes: '{{.Vars.a}}'": "the same for all seeds",
 	} {
-		_, err := ReadWith([]byte(fakeStoreDescription+text), "shelf.yaml", ".", nil)
+		_, err := Read([]byte(fakeStoreDescription+text), "shelf.yaml", ".", nil)
 		require.ErrorContains(t, err, want, text)
 	}
 }

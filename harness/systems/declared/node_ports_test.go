@@ -49,7 +49,7 @@ func TestNodesThatShareLocalhostNeedDistinctPorts(t *testing.T) {
 		"ports: {a: [x]}":                               "list a port number for each",
 		"ports: {a: [8001]}\nendpoints: [127.0.0.1:80]": "only to nodes that start from processes",
 	} {
-		_, err := Read([]byte(oneMachine+fields+oneServer), "tiny.yaml", ".")
+		_, err := Read([]byte(oneMachine+fields+oneServer), "tiny.yaml", ".", nil)
 		require.ErrorContains(t, err, want, fields)
 	}
 }

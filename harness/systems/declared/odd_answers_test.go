@@ -21,7 +21,8 @@ objects:
   register:
     read: {http: "GET /{{.Key}}", answers: [%s]}
     write: {http: "PUT /{{.Key}}", body: "{{.Value}}", answers: [%s]}
-`, read, write), "kv.yaml", "")
+`, read, write), "kv.yaml", "", nil)
+
 	require.NoError(t, err)
 	return New(d, Options{})
 }
@@ -74,7 +75,7 @@ func knownS3(t *testing.T, set map[string]string) cluster.System {
 	set["access_key"], set["secret_key"] = "access-key", "secret-key"
 	text, err := knownFiles.ReadFile("known/s3.yaml")
 	require.NoError(t, err)
-	d, err := ReadWith(text, "s3", "", set)
+	d, err := Read(text, "s3", "", set)
 	require.NoError(t, err)
 	return New(d, Options{})
 }

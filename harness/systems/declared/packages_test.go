@@ -9,7 +9,7 @@ import (
 
 func readLikeEtcd(t *testing.T, folder, rest string) *Description {
 	t.Helper()
-	d, err := Read([]byte("like: etcd\n"+rest), "store.yaml", folder)
+	d, err := Read([]byte("like: etcd\n"+rest), "store.yaml", folder, nil)
 	require.NoError(t, err)
 	return d
 }
@@ -29,7 +29,7 @@ func TestTagsAreNamesAndBelongToAPackage(t *testing.T) {
 		"{binary: a, tags: [x]}":        "tags apply only to a package",
 		"{package: a, tags: [x -race]}": "is not a build tag",
 	} {
-		_, err := Read([]byte("like: etcd\nprocesses: {a: "+process+"}"), "store.yaml", ".")
+		_, err := Read([]byte("like: etcd\nprocesses: {a: "+process+"}"), "store.yaml", ".", nil)
 		require.ErrorContains(t, err, complaint)
 	}
 }

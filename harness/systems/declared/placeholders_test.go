@@ -28,7 +28,8 @@ objects:
       http: POST /{{.Key}}?expect={{.Expect}}
       body: "{{.Value}}"
       answers: [%s {status: 200, is: ok}, {status: 409, is: refused, value: .}]
-`, cmp.Or(promise, "consistency: linearizable"), rules), "kv.yaml", "")
+`, cmp.Or(promise, "consistency: linearizable"), rules), "kv.yaml", "", nil)
+
 	require.NoError(t, err)
 	return New(d, Options{}).(*System)
 }

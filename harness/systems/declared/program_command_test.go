@@ -72,7 +72,7 @@ func TestAProgramStartsInExactlyOneWay(t *testing.T) {
 		"package: ./a, tags: [b c]": "is not a build tag",
 		"env: {A: b}":               "say how to start it",
 	} {
-		_, err := Read([]byte(before+"program: {"+fields+", objects: {register: [read]}}"), "chain.yaml", ".")
+		_, err := Read([]byte(before+"program: {"+fields+", objects: {register: [read]}}"), "chain.yaml", ".", nil)
 		require.ErrorContains(t, err, want, fields)
 	}
 }

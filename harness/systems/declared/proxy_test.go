@@ -104,7 +104,7 @@ func startStore(t *testing.T, text, program string) (cluster.System, string) {
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skipf("%s is not installed", program)
 	}
-	d, err := Read([]byte(text), "store.yaml", "/")
+	d, err := Read([]byte(text), "store.yaml", "/", nil)
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
 	c, err := local.New(local.Options{Dir: t.TempDir(), Run: "proxy"}).Start(t.Context(), sys, history.OnRegister,

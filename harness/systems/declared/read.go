@@ -17,7 +17,7 @@ import (
 	"senkei/internal/base/yamlread"
 )
 
-// This file reads a description. ReadWith shows the stages: parse the YAML, decode it with its variables and
+// This file reads a description. Read shows the stages: parse the YAML, decode it with its variables and
 // inherited fields (tree.go, like.go), resolve the roles (roles.go), and validate the result (validate.go).
 
 // Limits on a description's size, and on the depth of its brackets.
@@ -51,18 +51,13 @@ func ReadFileWith(path string, set map[string]string) (*Description, error) {
 
 // Read parses and validates the YAML text that describes a store to Senkei. name is the file name for error
 // messages, and relative paths are resolved against folder. An error gives the line and column of the problem,
-// and says how to fix it.
-func Read(text []byte, name, folder string) (*Description, error) {
-	return ReadWith(text, name, folder, nil)
-}
-
-// ReadWith is like Read, but takes a map that overrides the default values of the description's variables.
-func ReadWith(text []byte, name, folder string, set map[string]string) (*Description, error) {
+// and says how to fix it. set overrides the default values of the description's variables.
+func Read(text []byte, name, folder string, set map[string]string) (*Description, error) {
 	d := &Description{folder: folder}
 	return d.read(text, name, set)
 }
 
-// read is [ReadWith] for a description of which only the origin is set. It returns d, or nil and an error.
+// read is [Read] for a description of which only the origin is set. It returns d, or nil and an error.
 func (d *Description) read(text []byte, name string, set map[string]string) (*Description, error) {
 	body, err := parseTree(text)
 	if err == nil {

@@ -47,7 +47,7 @@ clients:
 `
 
 func read(t *testing.T, text string) *Description {
-	d, err := Read([]byte(text), "tiny.yaml", "/folder")
+	d, err := Read([]byte(text), "tiny.yaml", "/folder", nil)
 	require.NoError(t, err)
 	return d
 }
@@ -118,7 +118,7 @@ func TestADescriptionIsReadAsWindowsSavesIt(t *testing.T) {
 	for _, text := range []string{"\ufeff" + tinyDescription, strings.ReplaceAll(tinyDescription, "\n", "\r\n")} {
 		require.Equal(t, want.Sentence(), read(t, text).Sentence())
 	}
-	_, err := Read([]byte("# later\n"), "tiny.yaml", "/")
+	_, err := Read([]byte("# later\n"), "tiny.yaml", "/", nil)
 	golden.Says(t, err)
 }
 
@@ -143,7 +143,7 @@ processes: {server: {binary: /bin/true}}
 		`write: {postgres: "UPDATE kv SET v = 1", answers: [{where: {count: "1"}, is: ok}]}`,
 		`read: {postgres: "SELECT v FROM kv", answers: [{is: ok, value: v}]}`,
 	} {
-		_, err := Read([]byte(store+"objects:\n  register:\n    "+operation+"\n"), "tiny.yaml", "/")
+		_, err := Read([]byte(store+"objects:\n  register:\n    "+operation+"\n"), "tiny.yaml", "/", nil)
 		message.Add(operation, err)
 	}
 	for _, part := range []string{
@@ -154,7 +154,8 @@ processes: {server: {binary: /bin/true}}
 		"program: {run: [x], objects: {register: []}}",
 	} {
 		_, err := Read([]byte(store+part+"\nobjects: {register: {write: {http: PUT /, answers: [{status: 200, "+
-			"is: ok}]}}}\n"), "tiny.yaml", "/")
+			"is: ok}]}}}\n"), "tiny.yaml", "/", nil)
+
 		message.Add(part, err)
 	}
 	message.Equal(t, "never")
@@ -192,7 +193,7 @@ func TestErrorsGivePositionAndFix(t *testing.T) {
 	} {
 		text := strings.Replace(tinyDescription, row.from, row.to, 1)
 		require.NotEqual(t, tinyDescription, text, row.from)
-		_, err := Read([]byte(text), "tiny.yaml", "/")
+		_, err := Read([]byte(text), "tiny.yaml", "/", nil)
 		message.Add(fmt.Sprintf("%q for %q", row.to, row.from), err)
 	}
 	message.Equal(t, "mistakes")

@@ -52,7 +52,7 @@ func startRedis(t *testing.T, address string, args ...string) (kill func()) {
 func standaloneRedis(t *testing.T) cluster.System {
 	text, err := Source("redis-sentinel")
 	require.NoError(t, err)
-	d, err := Read(text, "redis-sentinel.yaml", "/")
+	d, err := Read(text, "redis-sentinel.yaml", "/", nil)
 	require.NoError(t, err)
 	d.Ready, d.Leader, d.Clients.Of = d.Ready[:1], nil, Word{}
 	return New(d, Options{})

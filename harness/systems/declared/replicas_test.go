@@ -77,7 +77,7 @@ func TestReplicasNeedAnIndexAndAHash(t *testing.T) {
 		"http: GET /, hash: h": "replicas.index is missing", "http: GET /, index: i": "replicas.hash is missing",
 		"index: i, hash: h": "exactly one of", "tcp: client, index: i, hash: h": "tells no state",
 	} {
-		_, err := ReadWith([]byte(fakeStoreDescription+"replicas: {"+fields+"}\n"), "shelf.yaml", ".", nil)
+		_, err := Read([]byte(fakeStoreDescription+"replicas: {"+fields+"}\n"), "shelf.yaml", ".", nil)
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -206,7 +206,7 @@ func TestMistakesWithRolesAreExplained(t *testing.T) {
 	} {
 		text := strings.Replace(tieredDescription, row.from, row.to, 1)
 		require.NotEqual(t, tieredDescription, text, row.from)
-		_, err := Read([]byte(text), "tiered.yaml", "/")
+		_, err := Read([]byte(text), "tiered.yaml", "/", nil)
 		message.Add(fmt.Sprintf("%q for %q", row.to, row.from), err)
 	}
 	message.Equal(t, "roles")

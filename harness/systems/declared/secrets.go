@@ -154,9 +154,6 @@ func (vars variables) makeSecretsOptional() {
 // secrets.
 func (d *Description) CheckSecrets() error { return errors.Join(d.secrets.missing...) }
 
-// Redact masks the description's secrets in a text, such as the output of a fault's command.
-func (s *System) Redact(text string) string { return s.d.redact(text) }
-
 // Secrets returns the Redactor for the description's secrets, or nil if it has none.
 func (d *Description) Secrets() *redact.Redactor { return d.secrets.Redactor }
 

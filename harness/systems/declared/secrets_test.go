@@ -97,7 +97,7 @@ func TestMistakesWithSecrets(t *testing.T) {
 		secretDescription + `form: [{http: "{{.Vars.token}}"}]`:                    `"$TEST_TOKEN" is not a request`,
 		strings.Replace(secretDescription, "env:TEST_TOKEN", "env:$TEST_TOKEN", 1): "without $",
 	} {
-		_, err := Read([]byte(text), "guarded.yaml", "/")
+		_, err := Read([]byte(text), "guarded.yaml", "/", nil)
 		require.ErrorContains(t, err, want)
 	}
 

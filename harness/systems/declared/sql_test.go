@@ -33,7 +33,7 @@ func postgresServer(t *testing.T) (cluster.System, cluster.Node) {
 	}
 	text, err := Source("postgresql")
 	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/")
+	d, err := Read(text, "postgresql.yaml", "/", nil)
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"sql": testport.Reserve(t)}}
@@ -128,7 +128,7 @@ func TestDeclinedStepRollsBack(t *testing.T) {
 	declines := strings.Replace(string(text), `          answers: [{where: {affected: "1"}, is: ok}]`+"\n",
 		`          answers: [{where: {affected: "9"}, is: ok}, {where: {affected: "1"}, is: fail}]`+"\n", 1)
 	require.NotEqual(t, string(text), declines)
-	d, err := Read([]byte(declines), "declines.yaml", "/")
+	d, err := Read([]byte(declines), "declines.yaml", "/", nil)
 	require.NoError(t, err)
 	_, err = invoke(t, New(d, Options{}), at, history.OnList, history.Input{F: history.Append, Key: "k", Value: "1"})
 	require.ErrorIs(t, err, cluster.ErrNoEffect)
@@ -169,13 +169,13 @@ func TestSQLTxnUsesRequestedIsolation(t *testing.T) {
 			"SELECT CASE WHEN v LIKE ',%' THEN '[' || substr(v, 2) || ']' ELSE v END FROM kv WHERE k = $1",
 			`SELECT to_json(replace(current_setting('transaction_isolation'), ' ', '-'))::text WHERE $1 = $1`)
 		require.NotEqual(t, string(text), asks)
-		d, err := Read([]byte(asks), "asks.yaml", "/")
+		d, err := Read([]byte(asks), "asks.yaml", "/", nil)
 		require.NoError(t, err)
 		require.Equal(t, history.Value(`[["r","a","`+level+`"]]`),
 			runTxnStep(t, New(d, Options{Isolation: level}), at, transaction(readOf("a"))))
 	}
 	refuses := strings.ReplaceAll(string(text), `args: ["{{.Key}}", ",{{.Value}}"]`, `args: ["{{.Key}}"]`)
-	d, err := Read([]byte(refuses), "refuses.yaml", "/")
+	d, err := Read([]byte(refuses), "refuses.yaml", "/", nil)
 	require.NoError(t, err)
 	_, err = invoke(t, New(d, Options{}), at, history.OnStore, transaction(writeTo("a", "5"), appendTo("b", "5")).Input)
 	require.ErrorIs(t, err, cluster.ErrNoEffect, "a statement failed before the COMMIT")
@@ -261,7 +261,7 @@ func TestPostgresGivesExactlyPromisedIsolation(t *testing.T) {
 	_, at := postgresServer(t)
 	text, err := Source("postgresql")
 	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/")
+	d, err := Read(text, "postgresql.yaml", "/", nil)
 	require.NoError(t, err)
 	for asked, exceeds := range map[string]isolation.Level{
 		"read-committed": isolation.SnapshotIsolation, "repeatable-read": isolation.Serializable, "serializable": "",

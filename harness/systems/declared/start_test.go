@@ -116,7 +116,7 @@ func TestMistakesInPortsAndInTheOrderOfRolesAreRefused(t *testing.T) {
 
 		strings.Replace(describeRoles("a:", "b: after: [a],"), "ready: [{tcp: client}],", "", 1): "when the role a is ready",
 	} {
-		_, err := Read([]byte(text), "s.yaml", ".")
+		_, err := Read([]byte(text), "s.yaml", ".", nil)
 		require.ErrorContains(t, err, want, text)
 	}
 }

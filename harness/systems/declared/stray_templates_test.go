@@ -19,7 +19,8 @@ objects:
     read: {http: "GET /{{.Key}}", answers: [{status: 200, is: ok, value: .}]}
     write: {http: "PUT /{{.Key}}", answers: [{status: 200, is: ok}]}
 vars: {word: done}
-%s`, rules, more), "kv.yaml", "")
+%s`, rules, more), "kv.yaml", "", nil)
+
 }
 
 func TestATemplateThatNothingFillsInIsRefused(t *testing.T) {

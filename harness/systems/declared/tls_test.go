@@ -75,7 +75,7 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 		{"ports: [peer], ca: ca.pem, " + identity, "", history.Unknown},
 	} {
 		text := tinyWith("tls: {"+row.tls+"}") + fmt.Sprintf("endpoints: %q\n", row.endpoints)
-		d, err := Read([]byte(text), "tiny.yaml", folder)
+		d, err := Read([]byte(text), "tiny.yaml", folder, nil)
 		require.NoError(t, err)
 		_, err = invoke(t, New(d, Options{}), clientAt(address), history.OnRegister,
 			history.Input{F: history.Write, Key: "k", Value: "1"})
@@ -91,7 +91,7 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 	require.NoError(t, os.Chmod("key.pem", 0o644))
 	require.NoError(t, os.Chmod("cert.pem", 0o644))
 
-	d, err := Read([]byte(tinyDescription), "tiny.yaml", folder)
+	d, err := Read([]byte(tinyDescription), "tiny.yaml", folder, nil)
 	require.NoError(t, err)
 	_, err = d.Beside("key.pem")
 	require.ErrorContains(t, err, "holds a private key")
@@ -109,7 +109,7 @@ func TestTLSMistakesAreRefused(t *testing.T) {
 		tinyWith("tls: {}") + "ready: [{redis: [PING]}]":             "only http and grpc can speak",
 		tinyWith("tls: {generate: true}") + "endpoints: 127.0.0.1:1": "only nodes that Senkei starts",
 	} {
-		_, err := Read([]byte(text), "tiny.yaml", "/folder")
+		_, err := Read([]byte(text), "tiny.yaml", "/folder", nil)
 		require.ErrorContains(t, err, want)
 	}
 }

@@ -66,7 +66,7 @@ func TestTxnResponseCarriesReads(t *testing.T) {
 func TestIsolationLevels(t *testing.T) {
 	text, err := Source("postgresql")
 	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/")
+	d, err := Read(text, "postgresql.yaml", "/", nil)
 	require.NoError(t, err)
 	for name, want := range map[string]isolation.Level{"": isolation.Serializable, "read-committed": isolation.PL2} {
 		_, promised, err := d.Isolation(name)

@@ -35,7 +35,7 @@ func TestVariablesWorkInEveryField(t *testing.T) {
 	require.Equal(t, "linearizable", d.Promise.Consistency.text)
 	require.Equal(t, 2*time.Second, d.Times.Hold.Duration)
 
-	d, err := ReadWith([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"level": "weak", "port": "7"})
+	d, err := Read([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"level": "weak", "port": "7"})
 	require.NoError(t, err)
 	require.Equal(t, "none", d.Promise.Consistency.text)
 	sys := New(d, Options{})
@@ -48,7 +48,7 @@ func TestVariablesWorkInEveryField(t *testing.T) {
 
 func TestVariableValuesStayText(t *testing.T) {
 	for _, value := range []string{"{{.ID}}", `"}} {{.Vars.level`, "a: [b\n# c", "null", "007", `\n$x`, ""} {
-		d, err := ReadWith([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"password": value})
+		d, err := Read([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"password": value})
 		require.NoError(t, err, value)
 		require.Equal(t, value, d.Clients.Password.text)
 		require.Equal(t, []string{value, "n1=" + value + " n3=" + value + " ", ".Vars.level .Vars.level"},
@@ -57,7 +57,7 @@ func TestVariableValuesStayText(t *testing.T) {
 }
 
 func TestLikeBorrowsWhatIsLeftOut(t *testing.T) {
-	d, err := ReadWith([]byte(`like: postgresql
+	d, err := Read([]byte(`like: postgresql
 vars: {user: app}
 promise: {consistency: sequential}
 clients: {database: shop}
@@ -101,10 +101,10 @@ func TestMistakesWithVariablesAreExplained(t *testing.T) {
 		{"system: tiny", "version: '3'\nservices: {}"},
 		{"times: {", "times: {colour: red, "},
 	} {
-		_, err := Read([]byte(strings.Replace(variableDescription, row.from, row.to, 1)), "tiny.yaml", "/")
+		_, err := Read([]byte(strings.Replace(variableDescription, row.from, row.to, 1)), "tiny.yaml", "/", nil)
 		message.Add(row.to, err)
 	}
-	_, err := ReadWith([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"levle": "weak"})
+	_, err := Read([]byte(variableDescription), "tiny.yaml", "/", map[string]string{"levle": "weak"})
 	message.Add("--set levle=weak", err)
 	message.Equal(t, "vars")
 }

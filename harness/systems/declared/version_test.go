@@ -93,7 +93,7 @@ func TestMistakesAboutVersionsAreExplained(t *testing.T) {
 		`version: {}, args: ['{{.Since "soon"}}']`: `"soon" is not a version`,
 		`args: ['{{.Since "2"}}']`:                 "needs the field version",
 	} {
-		_, err := Read([]byte("like: etcd\nvars: {a: new}\nprocesses: {kv: {binary: sh, "+fields+"}}"), "kv.yaml", ".")
+		_, err := Read([]byte("like: etcd\nvars: {a: new}\nprocesses: {kv: {binary: sh, "+fields+"}}"), "kv.yaml", ".", nil)
 		require.ErrorContains(t, err, want, fields)
 	}
 }

@@ -50,9 +50,6 @@ func NewReaderOf(text string, line int) *Reader {
 	return &Reader{text: text, isUTF8: utf8.ValidString(text), line: line, started: true}
 }
 
-// Parse returns the first form of a text.
-func Parse(text string) (Form, error) { return NewReaderOf(text, 1).Next() }
-
 // Next returns the next top-level EDN value, or io.EOF after the last one.
 //
 // The Reader reuses memory. If the result is a collection, its slice of elements is valid only until the next

@@ -103,10 +103,10 @@ func TestLongCollectionYieldsSameElements(t *testing.T) {
 	for _, items := range []string{
 		"1 2", "1, 2 , \"a b\"", ":a [1 [2 {:b nil}]]", `"\n" \( #{1} #"a b" ##Inf #'x/y #inst "2020" #(+ %1 "a") #<A b: "x" -> y> '(1 2) @a -1.5e3M #`, "[] #_ 5 {}",
 	} {
-		short, err := form.Parse("[" + items + " ]")
+		short, err := parse("[" + items + " ]")
 		require.NoError(t, err)
 		const times = 3000
-		long, err := form.Parse("[" + strings.Repeat(items+" ", times) + "]")
+		long, err := parse("[" + strings.Repeat(items+" ", times) + "]")
 		require.NoError(t, err)
 		require.Equal(t, times*short.Len(), long.Len())
 		require.Nil(t, long.Items)
@@ -121,7 +121,7 @@ func TestLongCollectionYieldsSameElements(t *testing.T) {
 
 func TestLongCollectionWithLongElement(t *testing.T) {
 	const lines = 10 << 20
-	f, err := form.Parse("[#{} \"" + strings.Repeat("\n", lines) + "\"]")
+	f, err := parse("[#{} \"" + strings.Repeat("\n", lines) + "\"]")
 	require.NoError(t, err)
 	pair := f.Pick(2)
 	require.Len(t, pair, 2)
@@ -156,11 +156,11 @@ func FuzzReader(f *testing.F) {
 			require.ErrorAs(t, err, &wrong)
 		}
 		require.LessOrEqual(t, len(forms), len(text))
-		f, err := form.Parse("[" + strings.Repeat(text+"\n", 5000/(len(text)+1)+1) + "]") // a long input
+		f, err := parse("[" + strings.Repeat(text+"\n", 5000/(len(text)+1)+1) + "]") // a long input
 		if err != nil {
 			return
 		}
-		again, err := form.Parse(f.String())
+		again, err := parse(f.String())
 		require.NoError(t, err)
 		require.Equal(t, f.String(), again.String())
 	})
@@ -172,7 +172,7 @@ func TestLongMapBehavesLikeAShortOne(t *testing.T) {
 		fmt.Fprintf(&entries, ":k%d :v ", i)
 	}
 	for _, key := range []string{"k0", "k999"} {
-		event, err := form.Parse("{:value {" + entries.String() + "}}")
+		event, err := parse("{:value {" + entries.String() + "}}")
 		require.NoError(t, err)
 		long, _ := event.Get("value")
 		value, ok := long.Get(key)
@@ -181,7 +181,10 @@ func TestLongMapBehavesLikeAShortOne(t *testing.T) {
 		_, ok = long.Get("v")
 		require.False(t, ok)
 
-		_, err = form.Parse("{:value {" + entries.String() + ":" + key + " 1}}")
+		_, err = parse("{:value {" + entries.String() + ":" + key + " 1}}")
 		require.ErrorContains(t, err, "has :"+key+" twice")
 	}
 }
+
+// parse returns the first form of a text.
+func parse(text string) (form.Form, error) { return form.NewReaderOf(text, 1).Next() }

@@ -14,6 +14,21 @@ type Gauge struct {
 	Violated atomic.Bool
 }
 
+// Progress is a snapshot of a [Gauge], and has the same fields.
+type Progress struct {
+	Size, Read   int64
+	Keys, Judged int64
+	Violated     bool
+}
+
+// Progress returns the current values of g.
+func (g *Gauge) Progress() Progress {
+	return Progress{
+		Size: g.Size.Load(), Read: g.Read.Load(), Keys: g.Keys.Load(), Judged: g.Judged.Load(),
+		Violated: g.Violated.Load(),
+	}
+}
+
 // Advance adds to the number of bytes read.
 func (g *Gauge) Advance(bytes int) { g.Read.Add(int64(bytes)) }
 

@@ -373,7 +373,7 @@ func TestViolationSurvivesTimeoutInWeakerModels(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history")
 	text := event(0, "invoke", "read", "", "null") + event(0, "ok", "read", "", "1")
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-	in, err := Read(t.Context(), path, ReadOptions{MustStream: true})
+	in, err := Read(t.Context(), path, ReadOptions{StreamAbove: 1})
 	require.NoError(t, err)
 	defer in.Close()
 	require.False(t, in.Ops.InMemory())

@@ -35,7 +35,7 @@ func TestASpilledHistoryIsReadAgainOnlyIfItFits(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history")
 	require.NoError(t, os.WriteFile(path, []byte(strings.Repeat(read, 10)), 0o600))
 	for memory, fits := range map[int64]bool{9 * heldBytesPerOp: false, 0: true} {
-		p, err := Request{Read: ReadOptions{MustStream: true}, Limits: checker.Limits{MemoryBytes: memory}}.plan()
+		p, err := Request{Read: ReadOptions{StreamAbove: 1}, Limits: checker.Limits{MemoryBytes: memory}}.plan()
 		require.NoError(t, err)
 		in, err := Read(t.Context(), path, p.Read)
 		require.NoError(t, err)

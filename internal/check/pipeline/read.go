@@ -45,9 +45,6 @@ type ReadOptions struct {
 	Operations bool
 	// Hold keeps all operations in memory, however many there are.
 	Hold bool
-	// MustStream forces the file to be read as a stream, whatever its size (see judge.Spill). If the file
-	// cannot be streamed, reading fails with history.ErrNotStreamed.
-	MustStream bool
 	// StreamAbove, if not 0, overrides the package's StreamAbove constant.
 	StreamAbove int64
 	// Prepare may change each operation before it is stored. It may be nil.
@@ -95,7 +92,7 @@ func Read(ctx context.Context, path string, o ReadOptions) (*Input, error) {
 	in, err := judge.RunWithContext(ctx, func() (*Input, error) {
 		if o.shouldStream(src.path) {
 			in, err := load(ctx, src, o, true)
-			if !errors.Is(err, history.ErrNotStreamed) || o.MustStream {
+			if !errors.Is(err, history.ErrNotStreamed) {
 				return in, err
 			}
 		}
@@ -112,9 +109,6 @@ func Read(ctx context.Context, path string, o ReadOptions) (*Input, error) {
 }
 
 func (o ReadOptions) shouldStream(path string) bool {
-	if o.MustStream {
-		return true
-	}
 	return !o.Hold && formats.Weight(path) > cmp.Or(o.StreamAbove, StreamAbove)
 }
 

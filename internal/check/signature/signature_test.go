@@ -155,7 +155,7 @@ func TestFailuresOfAHistory(t *testing.T) {
 				key, h, p := ops[0].In.Key, history.History{Ops: ops}, specs.KV.Property
 				byKey[key] = ops
 				verdicts = append(verdicts, p.CheckKey(t.Context(), key, h, checker.Limits{}),
-					durability.Check(t.Context(), p, key, h, nil, checker.Limits{}))
+					durability.Replicas{}.Check(t.Context(), p, key, h, checker.Limits{}))
 			}
 			run := signature.Run{Nodes: 1, Crashes: crashes, Ops: func(key string) []history.Op { return byKey[key] }}
 			var got []string

@@ -74,7 +74,7 @@ func (c *virtualCluster) overHTTP(t *testing.T, h http.Handler, text string, set
 	}))
 	t.Cleanup(server.Close)
 	text = strings.ReplaceAll(text, "$endpoint", server.Listener.Addr().String())
-	d, err := declared.ReadWith([]byte(text), "store.yaml", "", set)
+	d, err := declared.Read([]byte(text), "store.yaml", "", set)
 	require.NoError(t, err)
 	c.system = declared.New(d, declared.Options{})
 	var client cluster.Client

@@ -44,7 +44,7 @@ func readFile(t *testing.T, path ...string) string {
 func create(t *testing.T, path string, from Sources) Draft {
 	draft, err := Create(t.Context(), path, from)
 	require.NoError(t, err)
-	d, err := declared.Read([]byte(readFile(t, path)), path, filepath.Dir(path))
+	d, err := declared.Read([]byte(readFile(t, path)), path, filepath.Dir(path), nil)
 	require.NoError(t, err)
 	require.NoError(t, d.CheckVirtual())
 	return draft

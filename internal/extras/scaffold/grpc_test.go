@@ -57,7 +57,7 @@ func TestCallsAreDraftedFromProtoFiles(t *testing.T) {
 		require.NoError(t, err)
 		var text bytes.Buffer
 		require.NoError(t, Write(&text, Input{Name: "kv", Protos: []string{"api/kv.proto"}, Methods: methods}))
-		_, err = declared.Read(text.Bytes(), name, folder)
+		_, err = declared.Read(text.Bytes(), name, folder, nil)
 		require.NoError(t, err, text.String())
 		_, drafted, _ := strings.Cut(text.String(), "tcp: client\n")
 		golden.Equal(t, "grpc-"+name, drafted)

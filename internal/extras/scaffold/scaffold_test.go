@@ -32,7 +32,7 @@ func TestEveryFirstDescriptionIsValid(t *testing.T) {
 			File: "system.yaml", Name: "my store: #1", Compose: "a #b/compose.yaml", Project: p,
 			Known: declared.KnownNames(),
 		}))
-		_, err := declared.Read(text.Bytes(), name, ".")
+		_, err := declared.Read(text.Bytes(), name, ".", nil)
 		require.NoError(t, err, text.String())
 		golden.Equal(t, name, text.String())
 	}

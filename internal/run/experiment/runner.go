@@ -9,6 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/check/judge"
 )
 
 // Runner makes runs on one build of one store. Its methods may be called concurrently.
@@ -97,11 +98,11 @@ func (o Options) NewRunInStore(spec Spec) (*Run, error) {
 }
 
 // Check sets run.Result. A check that runs out of time is no error, but makes the run undecided.
-func (judge Judge) Check(ctx context.Context, run *Run) error {
-	result, err := judge(ctx, run.Dir)
+func (j Judge) Check(ctx context.Context, run *Run) error {
+	result, err := j(ctx, run.Dir)
 
 	// A run that was ended by force may have left files that cannot be read to their end.
-	isUndecided := errors.Is(err, harness.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
+	isUndecided := errors.Is(err, judge.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
 	if isUndecided && ctx.Err() == nil {
 		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
 		err = nil

@@ -22,7 +22,7 @@ func (s System) OnLayout(layout *services.Layout, name string, set []string) (Sy
 		if err != nil {
 			return s, err
 		}
-		d, err := declared.ReadWith(sentinelsApart, name, ".", vars)
+		d, err := declared.Read(sentinelsApart, name, ".", vars)
 		if err != nil {
 			return s, usage.Wrap(err)
 		}

@@ -107,7 +107,7 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (run
 		ctx, limits.Time = context.WithoutCancel(ctx), min(limits.Time, interruptedCheckTime)
 	}
 	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", harness.Output{})
-	if errors.Is(err, harness.ErrCheckTimeout) || errors.Is(err, harness.ErrInterrupted) {
+	if errors.Is(err, judge.ErrCheckTimeout) || errors.Is(err, judge.ErrInterrupted) {
 		err = fmt.Errorf("%w\nThe history is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return result, err

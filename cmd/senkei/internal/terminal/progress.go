@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/check/judge"
 )
 
 // This file implements two progress displays on top of StatusLine: RunProgress while a test runs, and
@@ -163,9 +164,9 @@ func ShowCheckProgress(ctx context.Context, out io.Writer) (context.Context, *Te
 	if w.Width == 0 {
 		return ctx, w
 	}
-	gauge := &harness.Gauge{}
-	w.stop = startTicker(RedrawInterval, func() { w.Redraw(CheckProgressText(gauge.Show(), TimeLeft(ctx))) })
-	return harness.WithGauge(ctx, gauge), w
+	gauge := &judge.Gauge{}
+	w.stop = startTicker(RedrawInterval, func() { w.Redraw(CheckProgressText(gauge.Progress(), TimeLeft(ctx))) })
+	return judge.WithGauge(ctx, gauge), w
 }
 
 // Write prints text above the progress line.
@@ -192,7 +193,7 @@ func TimeLeft(ctx context.Context) time.Duration {
 }
 
 // CheckProgressText formats the progress line of a check. left is the time until its limit.
-func CheckProgressText(p harness.Progress, left time.Duration) string {
+func CheckProgressText(p judge.Progress, left time.Duration) string {
 	doing := fmt.Sprintf("read %s", formatBytes(float64(p.Read)))
 	switch {
 	case p.Violated:

@@ -92,8 +92,8 @@ func BenchmarkHeartbeat(b *testing.B) {
 	b.ReportAllocs()
 	began := processes.Used()
 	for b.Loop() {
-		s.ledger.Stepped("n1", beat, s.n1.status)
-		s.ledger.Stepped("n2", reply, s.n2.status)
+		s.ledger.Stepped("n1", beat, s.n1.status, nil)
+		s.ledger.Stepped("n2", reply, s.n2.status, nil)
 	}
 	b.ReportMetric(float64(processes.Used()-began)/float64(2*b.N), "cpu-ns/step")
 	if v := s.ledger.Broken(); v != nil {

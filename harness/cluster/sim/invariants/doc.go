@@ -7,7 +7,7 @@
 //
 //   - [Ledger.Started], [Ledger.Stopped] and [Ledger.Wiped] record a server's lifecycle.
 //   - [Ledger.Requested] records a client's request.
-//   - [Ledger.Stepped] or [Ledger.SteppedWithLog] checks a server's step.
+//   - [Ledger.Stepped] checks a server's step.
 //
 // Three methods report the results of the checks:
 //

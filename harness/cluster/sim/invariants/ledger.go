@@ -27,7 +27,7 @@ type Disk interface {
 // needs a few megabytes for a few thousand entries. A Ledger is not safe for concurrent use.
 //
 // This file holds the Ledger's state and the events that drive it. The rules are in the other files, by
-// topic. SteppedWithLog runs their checks in a fixed order, because later checks use the log and the indexes
+// topic. Stepped runs their checks in a fixed order, because later checks use the log and the indexes
 // that earlier checks update.
 type Ledger struct {
 	margin  uint64
@@ -217,16 +217,10 @@ func (l *Ledger) Requested(id raft.ID, r replica.Request, floor uint64) {
 // Stepped checks one step of a server, given the step's effects and the server's status after the step. It
 // must be called before any of the effects is carried out.
 //
-// Stepped learns about log entries only from the server's disk writes. It therefore assumes that a server
-// which appends an entry starts writing it to disk in the same step. For a server that may delay its writes,
-// use [Ledger.SteppedWithLog].
-func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status) {
-	l.SteppedWithLog(id, effects, s, nil)
-}
-
-// SteppedWithLog is like Stepped, but also takes the server's in-memory log after the step. The log starts at index
-// s.FirstIndex. The server may hand these entries to its disk in a later step.
-func (l *Ledger) SteppedWithLog(id raft.ID, effects []replica.Effect, s replica.Status, log []raft.Entry) {
+// log is the server's in-memory log after the step, and starts at index s.FirstIndex. The server may hand these entries
+// to its disk in a later step. If log is nil, Stepped learns about entries only from the server's disk writes, and so
+// assumes that a server starts writing an entry in the step that appends it.
+func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status, log []raft.Entry) {
 	sv := l.mustBeRunning(id)
 	l.runChecks(func() {
 		sv.truncatedAt = maxIndex

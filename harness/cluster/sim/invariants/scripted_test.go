@@ -83,7 +83,7 @@ func (s *scriptedServer) restart() {
 // step reports a step with these effects, and the server's status, to the ledger.
 func (s *scriptedServer) step(effects ...replica.Effect) {
 	s.status.Applied, s.status.StateHash = s.store.Applied(), s.store.Hash()
-	s.stage.ledger.Stepped(s.status.ID, effects, s.status)
+	s.stage.ledger.Stepped(s.status.ID, effects, s.status, nil)
 }
 
 func (s *scriptedServer) request(r replica.Request) {

@@ -183,7 +183,7 @@ func (w *world) crash(n *node, power bool) {
 func (w *world) step(n *node, inputs ...replica.Input) {
 	effects := n.replica.Step(w.now, inputs...)
 	status := n.replica.Status()
-	w.notifyLedger(func(l *Ledger) { l.Stepped(n.id, effects, status) })
+	w.notifyLedger(func(l *Ledger) { l.Stepped(n.id, effects, status, nil) })
 	var token uint64
 	for _, e := range effects {
 		switch e := e.(type) {

@@ -11,7 +11,7 @@ import (
 
 func TestSeedsDeleteKeysOnlyWhereTheChecksCanDecide(t *testing.T) {
 	for promised, want := range map[string][]string{"linearizable": {"delete", "lasting-watch"}, "sequential": nil, "causal": nil} {
-		d, err := declared.ReadWith([]byte("like: etcd\npromise: {consistency: "+promised+"}"), "x.yaml", ".", nil)
+		d, err := declared.Read([]byte("like: etcd\npromise: {consistency: "+promised+"}"), "x.yaml", ".", nil)
 		require.NoError(t, err)
 		require.Equal(t, want, FurtherWorkloads(systems.FromDescription(d, declared.Options{})), promised)
 	}

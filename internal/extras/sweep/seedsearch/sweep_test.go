@@ -229,7 +229,7 @@ func TestASingleNodesFailureCountsIfItsCalmRunOverstays(t *testing.T) {
 func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 	w, sys := newSweep(t, 1, 100)
 	for range 6 {
-		w.Openings = append(w.Openings, nemesis.Scenes()[0].Name)
+		w.Openings = append(w.Openings, nemesis.Table(nil).Scenes()[0].Name)
 	}
 	reported, err := play(t, w, sys, &experiment.Loop{Deadline: time.Now()}, passes)
 	require.NoError(t, err)
@@ -238,7 +238,7 @@ func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 
 func TestNoOpeningIsOwedOnceOneHasOverstayed(t *testing.T) {
 	w, sys := newSweep(t, 1, 100)
-	w.Openings = slices.Repeat([]string{nemesis.Scenes()[0].Name}, 6)
+	w.Openings = slices.Repeat([]string{nemesis.Table(nil).Scenes()[0].Name}, 6)
 
 	synctest.Test(t, func(t *testing.T) {
 		loop := &experiment.Loop{Jobs: 2, Deadline: time.Now().Add(time.Minute)}

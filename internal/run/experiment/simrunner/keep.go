@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/internal/check/judge"
 	"senkei/internal/run/experiment"
 	"senkei/internal/virtual/launch"
 )
@@ -155,7 +156,7 @@ func (s *Runner) rejudge(ctx context.Context, r *experiment.Run) error {
 	result, err := s.Judge(ctx, r.Dir)
 
 	// The first verdict stands if this one ran out of time, or the run was ended before its files were whole.
-	if errors.Is(err, harness.ErrCheckTimeout) || (err != nil && r.HasOverstayed()) {
+	if errors.Is(err, judge.ErrCheckTimeout) || (err != nil && r.HasOverstayed()) {
 		return nil
 	}
 	if err == nil && result.Checks.Status == r.Result.Checks.Status {
