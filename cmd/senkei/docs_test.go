@@ -14,9 +14,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/specs"
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
 	"senkei/harness/cluster/sim"
 	"senkei/harness/simulation"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
 	"senkei/node/bugs"
@@ -25,7 +27,7 @@ import (
 
 const repository = "../.."
 
-// readDocs returns the README, the design notes and all pages of docs by their paths in the repository.
+// readDocs returns the README, the design notes and all pages of docs and examples by their paths in the repository.
 func readDocs(t *testing.T) map[string]string {
 	pages := map[string]string{}
 	read := func(path string) {
@@ -39,12 +41,14 @@ func readDocs(t *testing.T) map[string]string {
 	} {
 		read(path)
 	}
-	require.NoError(t, fs.WalkDir(os.DirFS(repository), "docs", func(path string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".md") {
-			read(path)
-		}
-		return err
-	}))
+	for _, dir := range []string{"docs", "examples"} {
+		require.NoError(t, fs.WalkDir(os.DirFS(repository), dir, func(path string, _ fs.DirEntry, err error) error {
+			if strings.HasSuffix(path, ".md") {
+				read(path)
+			}
+			return err
+		}))
+	}
 	require.Greater(t, len(pages), 20)
 	return pages
 }
@@ -124,8 +128,11 @@ func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 			if len(words) == 0 || !regexp.MustCompile(`^[a-z-]+$`).MatchString(words[0]) {
 				continue
 			}
-			cmd, _, err := newRoot().Find(words)
+			cmd, rest, err := newRoot().Find(words)
 			require.NoError(t, err, "%s: senkei %s", path, line)
+			if takesOnlySubcommands(cmd) && len(rest) > 0 {
+				require.NotRegexp(t, `^[a-z][a-z-]*$`, rest[0], "%s: senkei %s: there is no such command", path, line)
+			}
 			for _, word := range words {
 				if name, ok := strings.CutPrefix(word, "--"); ok && name != "" {
 					name, _, _ = strings.Cut(strings.TrimRight(name, ",.;:)"), "=")
@@ -137,6 +144,11 @@ func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 		}
 	}
 	require.Greater(t, checked, 50)
+}
+
+// takesOnlySubcommands reports whether the word after cmd must be one of its subcommands.
+func takesOnlySubcommands(cmd *cobra.Command) bool {
+	return cmd.HasSubCommands() && !cmdline.TakesSystem(cli.SubcommandName(cmd))
 }
 
 func hasFlag(cmd *cobra.Command, name string) bool {

@@ -1,4 +1,4 @@
-package interface_test
+package api_test
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func (busy) Status() (replica.Status, bool) { return replica.Status{}, true }
 func (busy) ClientAddr(raft.ID) string      { return "" }
 func (busy) Refusal(raft.ID) string         { return "" }
 
-// routes are the requests that docs/raft/api.md and the README showed, with their parameters and bodies.
+// routes are the requests that docs/raft/api.md and the README show, with their parameters and bodies.
 const routes = `GET /kv/x?consistency=linearizable&forward=true
 GET /kv/x?consistency=lease
 GET /kv/x?consistency=stale
@@ -47,7 +47,7 @@ GET /status
 GET /healthz
 GET /metrics`
 
-func TestEveryRequestOfTheFirstReleaseIsUnderstood(t *testing.T) {
+func TestEveryDocumentedRequestIsUnderstood(t *testing.T) {
 	metrics := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	h := api.NewHandler(busy{}, api.HandlerOptions{Metrics: metrics})
 	for route := range strings.SplitSeq(routes, "\n") {
