@@ -17,9 +17,8 @@ import (
 //
 // "all" is the table of known fault kinds, and offers says which faults the runtime can inject.
 //
-// Within one version of Senkei, the same arguments always give the same schedule. A later version may give a
-// different schedule (see docs/compatibility.md). This does not affect stored runs, because each run saves
-// its faults in schedule.yaml.
+// Within one version of Senkei, the same arguments always give the same schedule. A later version may give a different
+// schedule. This does not affect stored runs, because each run saves its faults in schedule.yaml.
 func Plan(t Test, all nemesis.Table, offers cluster.Offers) (nemesis.Schedule, error) {
 	// The second argument selects one of the seed's independent random streams. The workload uses stream 1
 	// (see newRun), so faults and operations do not share random numbers. Changing the 3 would change the

@@ -18,7 +18,7 @@ import (
 
 // Ignored is a part of a file that a reader did not use.
 //
-// "senkei check --json" prints these, so the JSON names must not change (see docs/compatibility.md).
+// "senkei check --json" prints these, so the JSON names must not change.
 type Ignored struct {
 	// A description of the ignored input, such as the field "shard". It is safe to print on a terminal.
 	What  string `json:"what"`

@@ -12,7 +12,7 @@ import (
 
 // Report summarizes which isolation levels a history satisfies, and explains its violations.
 //
-// "senkei check --json" prints a Report, so the JSON names in this file must not change (see docs/compatibility.md).
+// "senkei check --json" prints a Report, so the JSON names in this file must not change.
 type Report struct {
 	// Verdict is the overall result: whether the history satisfies the isolation level in the field Level.
 	// That level is the requested one or, by default, the strongest one that applies to the history.

@@ -1,5 +1,4 @@
-// Package agent, an implementation detail of Senkei, defines the protocol for injecting faults into a node's
-// network.
+// Package agent defines the protocol for injecting faults into a node's network.
 //
 // An agent is a process that runs in the node's network namespace. It drops or degrades packets as a set of
 // [Rules] specifies. It also runs link tests, which measure the effect by sending packets from one agent to

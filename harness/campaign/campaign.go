@@ -21,8 +21,7 @@ import (
 // history files, and replays of saved simulations. The work is split into shards, which are independent
 // pieces that can run on different machines.
 //
-// Users write a campaign as a YAML file, so the YAML keys of this struct and its parts must not change (see
-// docs/compatibility.md).
+// Users write a campaign as a YAML file, so the YAML keys of this struct and its parts must not change.
 type Campaign struct {
 	Name        string       `yaml:"name"` // also names the results directory
 	Simulations []Simulation `yaml:"simulations,omitempty"`

@@ -1,5 +1,4 @@
-// Package campaign, an implementation detail of Senkei, defines large batches of tests, splits them into
-// shards and merges the results.
+// Package campaign defines large batches of tests, splits them into shards and merges the results.
 //
 // [Read] parses a [Campaign] from YAML, and [Campaign.Shards] splits it into pieces that can run on any
 // machine, any number of times. Each shard yields a [Result]. [Merge] combines results, in any order and with

@@ -1,5 +1,4 @@
-// Package catalogue, an implementation detail of Senkei, measures how well the simulator detects the
-// injectable bugs of node/bugs.
+// Package catalogue measures how well the simulator detects the injectable bugs of node/bugs.
 //
 // [Hunt] tests one bug. It first runs the bug's directed plan, a saved list of operations and faults that
 // should trigger the bug. It then runs random plans, which [Mixed] generates from seeds. It records how often

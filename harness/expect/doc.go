@@ -1,6 +1,5 @@
-// Package expect, an implementation detail of Senkei, checks a run for properties other than consistency. It
-// works from the history, the applied faults and the nodes' status reports (see [Observation]), and reads no
-// clock.
+// Package expect checks a run for properties other than consistency. It works from the history, the applied faults and
+// the nodes' status reports (see [Observation]), and reads no clock.
 //
 // It has these checks:
 //

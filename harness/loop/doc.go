@@ -1,7 +1,6 @@
-// Package loop, an implementation detail of Senkei, drives a cluster. It issues a generator's operations,
-// records their outcomes, and injects and heals the faults of a schedule. Live and simulated runs use the
-// same loop, because it takes all times from the cluster's clock. It starts no goroutines and reaches no
-// verdicts.
+// Package loop drives a cluster. It issues a generator's operations, records their outcomes, and injects and heals the
+// faults of a schedule. Live and simulated runs use the same loop, because it takes all times from the cluster's clock.
+// It starts no goroutines and reaches no verdicts.
 //
 // Create an [Injector] for the schedule, and pass it to [New] as a [Task]. Add clients with
 // [Loop.Enlist], choose a generator with [Loop.Issue], and call [Loop.Run] for each phase of the

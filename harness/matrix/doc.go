@@ -1,5 +1,4 @@
-// Package matrix, an implementation detail of Senkei, runs every combination of systems, bugs, workloads,
-// faults, runtimes and seeds.
+// Package matrix runs every combination of systems, bugs, workloads, faults, runtimes and seeds.
 //
 // [Read] parses a [Matrix] from YAML. [Run] executes its cells through the caller's
 // Options.Execute, and saves each [Outcome] so that an interrupted matrix can resume. The package

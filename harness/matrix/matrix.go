@@ -16,7 +16,7 @@ import (
 // Matrix defines a set of runs: the cross product of its systems, bugs, workloads, faults, runtimes and seeds. An empty
 // list counts as a single entry with the default value of "senkei run".
 //
-// Users write a matrix as a YAML file, so the YAML keys must not change (see docs/compatibility.md).
+// Users write a matrix as a YAML file, so the YAML keys must not change.
 type Matrix struct {
 	Name      string   `yaml:"name"`      // also names the results directory
 	Systems   []string `yaml:"systems"`   // names or description files

@@ -1,5 +1,5 @@
 // Package proving verifies that faults work on a running cluster. It injects one fault at a time, probes that
 // the fault took effect, heals it, and probes that it is gone. The store's behaviour is not checked.
 //
-// The entry point is the function [Faults]. The package is an implementation detail of Senkei.
+// The entry point is the function [Faults].
 package proving

@@ -1,4 +1,4 @@
-// Package report, an implementation detail of Senkei, renders a run and its verdict as a single HTML page.
+// Package report renders a run and its verdict as a single HTML page.
 //
 // Fill in a [Report] and pass it to [Write]. [Markdown] gives a short summary of the same Report,
 // and [Drawing] renders a message trace as a standalone SVG.

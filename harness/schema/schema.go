@@ -1,6 +1,5 @@
-// Package schema, an implementation detail of Senkei, supports Senkei's YAML file formats. [Read] and [Text] accept the
-// encodings that editors produce. [Special.Object] derives a JSON Schema from a Go type, so that editors can complete
-// and validate the files.
+// Package schema supports Senkei's YAML file formats. [Read] and [Text] accept the encodings that editors produce.
+// [Special.Object] derives a JSON Schema from a Go type, so that editors can complete and validate the files.
 package schema
 
 import (

@@ -22,8 +22,8 @@ import (
 // This file computes the progress of a run by counting the lines of its history file. It serves both the live
 // view of a running test and the page of a run that has no verdict.
 
-// Moment is a snapshot of the progress of a run. The server sends it as JSON under /live/PATH, and
-// assets/script.js displays it. The JSON names must not change. See docs/compatibility.md.
+// Moment is a snapshot of the progress of a run. The server sends it as JSON under /live/PATH, and assets/script.js
+// displays it.
 type Moment struct {
 	Elapsed float64     `json:"elapsed"` // seconds since the run began
 	Counts  loop.Counts `json:"counts"`

@@ -1,5 +1,5 @@
-// Package simulation, an implementation detail of Senkei, generates, runs and shrinks test plans for the
-// simulated cluster of package sim. To simulate your own node, use package simtest.
+// Package simulation generates, runs and shrinks test plans for the simulated cluster of package sim. To simulate your
+// own node, use package simtest.
 //
 // A Plan is plain data: settings, operations and faults. Its outcome depends only on the plan
 // and the node's code. The package starts no process and writes no file.

@@ -20,9 +20,6 @@ import (
 	"senkei/workloads"
 )
 
-// Programs that import this package may encode an Outcome or Counts, so their JSON names must not change (see
-// docs/compatibility.md).
-
 // Options controls how a plan is run, checked and shrunk.
 type Options struct {
 	// Node is the constructor of the nodes under test. If it is nil, Senkei's reference node is used.

@@ -1,4 +1,4 @@
-// Package spelling, an implementation detail of Senkei, suggests corrections for misspelt names.
+// Package spelling suggests corrections for misspelt names.
 package spelling
 
 import "strings"

@@ -38,7 +38,7 @@ type File struct {
 // Account is a report on how a file was read: its format, its compression, and the parts that were ignored.
 // The report does not depend on whether the file was streamed, or on whether Load or LoadOperations read it.
 //
-// "senkei check --json" prints an Account, so its JSON names must not change (see docs/compatibility.md).
+// "senkei check --json" prints an Account, so its JSON names must not change.
 type Account struct {
 	Format      string            `json:"format"`
 	Compression string            `json:"compression,omitempty"` // gzip or zstd

@@ -1,5 +1,5 @@
-// Package codec, an implementation detail of the node, defines how the node uses CBOR (RFC 8949) in log
-// entries, on disk and on the wire. Encoding is deterministic, and decoding is strict.
+// Package codec defines how the node uses CBOR (RFC 8949) in log entries, on disk and on the wire. Encoding is
+// deterministic, and decoding is strict.
 //
 // The package knows nothing about specific message types, and enforces only generic size limits. Callers must
 // therefore limit the size of their input before they decode it.

@@ -50,8 +50,7 @@ type config struct {
 	level                    slog.Level
 }
 
-// define registers the flags. Once a flag has shipped in a release, it must keep working (see
-// docs/compatibility.md).
+// define registers the flags.
 func (f *flags) define(set *pflag.FlagSet) {
 	set.SortFlags = false
 	node, own := &f.server, &f.server.Replica

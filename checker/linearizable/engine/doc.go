@@ -1,5 +1,4 @@
-// Package engine, an implementation detail of Senkei, defines the interface of a linearizability search
-// engine and the types that all engines share.
+// Package engine defines the interface of a linearizability search engine and the types that all engines share.
 //
 // An [Engine] runs for a limited number of steps at a time, so that several engines can take turns under one
 // budget.

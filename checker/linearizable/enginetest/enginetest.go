@@ -1,5 +1,4 @@
-// Package enginetest, an implementation detail of Senkei, provides generated histories, a model and a
-// brute-force oracle for engine tests.
+// Package enginetest provides generated histories, a model and a brute-force oracle for engine tests.
 package enginetest
 
 import (

@@ -1,4 +1,4 @@
-// Package explain, an implementation detail of Senkei, describes why a set of operations is not linearizable.
+// Package explain describes why a set of operations is not linearizable.
 //
 //   - [Follow] shows how far a legal order gets, and which operations the model then refuses.
 //   - [Essential] picks the operations whose results contradict each other.

@@ -1,4 +1,4 @@
-// Package minimize, an implementation detail of Senkei, shrinks non-linearizable histories.
+// Package minimize shrinks non-linearizable histories.
 //
 // [FirstBad] and [Prefix] find the shortest prefix that is not linearizable. A [Minimizer] then removes the
 // operations and parts that the violation does not need. Both stages test their candidates through a

@@ -1,5 +1,5 @@
-// Package relax, an implementation detail of Senkei, finds violations in the history of a register without
-// searching the whole history. It also works for other objects that hold a single value (a model.Cell).
+// Package relax finds violations in the history of a register without searching the whole history. It also works for
+// other objects that hold a single value (a model.Cell).
 //
 // Most violations are visible in a short stretch of the history, which we call a window. Suppose that a window
 // holds only these operations, and that no other write is pending:

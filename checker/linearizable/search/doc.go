@@ -1,5 +1,4 @@
-// Package search, an implementation detail of Senkei, looks for a linearization by stepping a model through a
-// history.
+// Package search looks for a linearization by stepping a model through a history.
 //
 // [NewTimeline] turns the operations into a sequence of invocations and completions. A search walks along it
 // with configurations, each holding a model state and the status of the open operations. Operations are

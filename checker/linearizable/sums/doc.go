@@ -1,5 +1,5 @@
-// Package sums, an implementation detail of Senkei, checks linearizability for objects that only additions
-// change, such as a counter or the accounts of a bank. Call [New] and then [Sums.Decide].
+// Package sums checks linearizability for objects that only additions change, such as a counter or the accounts of a
+// bank. Call [New] and then [Sums.Decide].
 //
 // Additions commute, so their order between two reads does not matter. The search therefore steps from read
 // to read. At each step it solves a subset-sum problem: it looks for pending additions that make up the

@@ -1,6 +1,5 @@
-// Package zones, an implementation detail of Senkei, decides linearizability of a register with reads, writes
-// and compare-and-sets in O(n log n), without a search. It applies if no value is written twice;
-// [Zones.Decide] has the exact rule.
+// Package zones decides linearizability of a register with reads, writes and compare-and-sets in O(n log n), without a
+// search. It applies if no value is written twice; [Zones.Decide] has the exact rule.
 //
 // With unique values, each read identifies its write. In any legal order, a write and its reads form one
 // unbroken group, so only the order of these groups remains to be chosen. In this example, the group of 1

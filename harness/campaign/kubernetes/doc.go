@@ -1,5 +1,4 @@
-// Package kubernetes, an implementation detail of Senkei, runs the shards of a campaign on a Kubernetes
-// cluster.
+// Package kubernetes runs the shards of a campaign on a Kubernetes cluster.
 //
 // A campaign is an Indexed Job with one index per shard, so Kubernetes does all scheduling and retrying. The
 // Job contains the campaign's YAML, so any senkei process that finds the Job can resume the campaign. Each

@@ -1,5 +1,4 @@
-// Package wall, an implementation detail of Senkei, renders the results of many campaigns as one HTML
-// dashboard.
+// Package wall renders the results of many campaigns as one HTML dashboard.
 //
 // For each campaign, the page shows the failures, how often they occurred, and the runs per week. It also
 // shows gaps in coverage: rare situations in the Raft node that the latest result did not reach (see package

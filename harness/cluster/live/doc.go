@@ -1,5 +1,4 @@
-// Package live, an implementation detail of Senkei, holds the code shared by the runtimes that run real
-// processes in real time, such as package local.
+// Package live holds the code shared by the runtimes that run real processes in real time, such as package local.
 //
 // Each such runtime embeds a Shell in its cluster type. The Shell keeps the run's clock, runs client
 // operations and fault actions concurrently, and queues their results. The runtime itself starts and stops

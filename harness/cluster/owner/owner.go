@@ -1,5 +1,5 @@
-// Package owner, an implementation detail of Senkei, identifies the harness process that owns a run's nodes, containers
-// and directories. This lets "senkei heal" distinguish a dead run's leftovers from a live run's resources.
+// Package owner identifies the harness process that owns a run's nodes, containers and directories. This lets "senkei
+// heal" distinguish a dead run's leftovers from a live run's resources.
 //
 // Self returns this process's identity. Containers carry their owner's identity in a label, and processes carry it in
 // their environment. Other resources, such as mounts, are recorded in the run's Dir. The function Gone checks whether

@@ -1,5 +1,4 @@
-// Package processes, an implementation detail of Senkei, finds, inspects and signals local processes on all
-// operating systems that Senkei supports.
+// Package processes finds, inspects and signals local processes on all operating systems that Senkei supports.
 //   - [Find] looks up one process.
 //   - [Look] takes a snapshot of all processes.
 //   - [Dialled] finds the socket that opened a TCP connection.

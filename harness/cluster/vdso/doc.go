@@ -1,5 +1,5 @@
-// Package vdso, an implementation detail of Senkei, skews the clock of one running process without
-// affecting the rest of the machine. It needs root and Linux on x86-64; see Available.
+// Package vdso skews the clock of one running process without affecting the rest of the machine. It needs root and
+// Linux on x86-64; see Available.
 //
 // Programs read the time through the vDSO, a small library that the kernel maps into every process;
 // see vdso(7). Set writes to that mapping through /proc/PID/mem, which gives the process a private copy

@@ -1,6 +1,5 @@
-// Package page, an implementation detail of Senkei, assembles the player into one self-contained HTML file with
-// its scripts, style and WebAssembly program. It is separate from package play, so that the program does not
-// embed the page's assets.
+// Package page assembles the player into one self-contained HTML file with its scripts, style and WebAssembly program.
+// It is separate from package play, so that the program does not embed the page's assets.
 package page
 
 import (

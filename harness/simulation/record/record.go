@@ -1,5 +1,4 @@
-// Package record, an implementation detail of Senkei, converts a simulated run to the form of a live run, so that
-// the same code can check and display both.
+// Package record converts a simulated run to the form of a live run, so that the same code can check and display both.
 package record
 
 import (

@@ -1,5 +1,5 @@
-// Package trial, an implementation detail of Senkei, runs a seed sweep on a user's node, and reports the lowest seed
-// that fails. "senkei sim --node" and package simtest use it.
+// Package trial runs a seed sweep on a user's node, and reports the lowest seed that fails. "senkei sim --node" and
+// package simtest use it.
 //
 // Fill in a Trial and call its Run method. On a failure, Trial.Shrink reduces the plan, and the function Tell describes
 // the failure. Trial.Unchecked lists the rules that could not be checked because the node's status lacks fields.

@@ -14,7 +14,7 @@ import (
 // Compose is the compose section of a description. It names a Docker Compose file whose services are the
 // nodes. A description with this section needs no processes section.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type Compose struct {
 	File  Word   `yaml:"file" doc:"the compose file, or a folder that has one" must:"yes"`
 	Nodes []Word `yaml:"nodes" doc:"the services that clients use; guessed from their names if absent"`

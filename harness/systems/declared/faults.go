@@ -20,7 +20,7 @@ import (
 // Fault is a user-defined fault, with the commands that inject and heal it. The commands run on this machine,
 // once for each target node.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type Fault struct {
 	Inject  []Text  `yaml:"inject" doc:"a program and its arguments, as templates; no shell reads them" must:"yes"`
 	Heal    []Text  `yaml:"heal" doc:"the command that undoes it; if absent, the fault is over when inject ends"`

@@ -26,7 +26,7 @@ const maxResponseBytes = 16 << 20
 
 // SigV4 holds the credentials with which HTTP requests are signed.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type SigV4 struct {
 	AccessKey    Word `yaml:"access-key" doc:"the ID of the access key" must:"yes"`
 	SecretKey    Word `yaml:"secret-key" doc:"its secret, from a variable such as env:AWS_SECRET_ACCESS_KEY" must:"yes"`

@@ -13,7 +13,7 @@ import (
 // match a pattern, and failed assertions that the node reports through the Antithesis SDK. The harness does
 // the checking; this package only passes the settings on.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type Logs struct {
 	Fail       []Pattern `yaml:"fail" doc:"regular expressions; a line of a node's log that matches one fails the run"`
 	Allow      []Pattern `yaml:"allow" doc:"regular expressions for lines that never fail the run, even if they look like a crash"`

@@ -18,7 +18,7 @@ import (
 
 // Role describes one group of identical nodes, in a cluster that has several kinds of node.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type Role struct {
 	Count     int              `yaml:"count" doc:"how many nodes have this role; 3 if absent"`
 	Like      Word             `yaml:"like" doc:"a known store that supplies the role's count, ports, processes, ready and form if they are omitted"`

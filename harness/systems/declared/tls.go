@@ -16,7 +16,7 @@ import (
 
 // TLS describes how HTTP and gRPC connections are encrypted.
 //
-// Users write these YAML keys in their descriptions, so the keys must not change (see docs/compatibility.md).
+// Users write these YAML keys in their descriptions, so the keys must not change.
 type TLS struct {
 	Enabled    Word   `yaml:"enabled" doc:"false turns TLS off, except for endpoints that are https URLs" words:"true false"`
 	Generate   Word   `yaml:"generate" doc:"true makes a throw-away CA and certificates. Each node finds tls/ca.pem, tls/cert.pem and tls/key.pem in its data directory" words:"true false"`

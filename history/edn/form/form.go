@@ -1,5 +1,4 @@
-// Package form parses EDN, Clojure's data notation (github.com/edn-format/edn). It is an implementation
-// detail of Senkei.
+// Package form parses EDN, Clojure's data notation (github.com/edn-format/edn).
 //
 // A [Reader] returns one [Form] at a time, with its line number, and leaves the interpretation to the caller.
 // It never drops malformed input silently. For example, it returns an error if a map repeats a keyword, or if

@@ -1,6 +1,5 @@
-// Package files, an implementation detail of Senkei, reads and writes transaction histories in the
-// formats of the checkers Elle, dbcop and Plume. Its readers build a [txn.History] directly. To have
-// the format detected, use package formats.
+// Package files reads and writes transaction histories in the formats of the checkers Elle, dbcop and Plume. Its
+// readers build a [txn.History] directly. To have the format detected, use package formats.
 package files
 
 import (

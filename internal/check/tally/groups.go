@@ -201,7 +201,7 @@ func (e *Examples) Admit(known signature.Known, failures signature.Failures, lim
 	return keep
 }
 
-// Report is the output of --json for many runs. Its JSON names must not change (see docs/compatibility.md).
+// Report is the output of --json for many runs. Its JSON names must not change.
 type Report struct {
 	// Status is the verdict on the store, which known failures count against. They do not count for ExitCode.
 	Status    checker.Status `json:"status"`

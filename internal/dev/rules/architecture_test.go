@@ -18,7 +18,7 @@ import (
 
 // layers lists the layers from the bottom up. A package imports only packages of its own layer and of lower ones.
 //
-// Each layer is a few folders. The six single packages under harness/ are exceptions, because their paths are released.
+// Each layer is a few folders. The six single packages under harness/ are exceptions.
 var layers = []layer{
 	{name: "base", packages: []string{".", "internal/base/", "harness/schema", "harness/spelling", "harness/cluster/processes"}},
 	{name: "history", packages: []string{"history/"}},

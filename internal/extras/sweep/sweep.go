@@ -77,7 +77,7 @@ func (r Range) Count() int { return int(r.Last-r.First) + 1 }
 
 // Shrunk is the output of "senkei shrink --json".
 //
-// Users' scripts read it, so the JSON names must not change (see docs/compatibility.md).
+// Users' scripts read it, so the JSON names must not change.
 type Shrunk struct {
 	Failure simulation.Failure `json:"failure,omitzero"` // only for a plan
 	Text    string             `json:"text"`             // one-sentence description of the failure

@@ -21,8 +21,7 @@ import (
 // This file holds the result of one run or history file as the commands report it: its JSON, its verdict once
 // known failures are set aside, the advice that goes with it, and the error of a run that has no result.
 
-// Checked is the result of a run or of a history file. It is the output of --json, so its JSON names must not change
-// (see docs/compatibility.md).
+// Checked is the result of a run or of a history file. It is the output of --json, so its JSON names must not change.
 type Checked struct {
 	harness.Result
 	Model string           `json:"model,omitempty"`

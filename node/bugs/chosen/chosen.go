@@ -1,5 +1,5 @@
-// Package chosen records which deliberate bug is active, in a program that was built with all of Senkei's
-// deliberate bugs compiled in. It is an implementation detail of Senkei.
+// Package chosen records which deliberate bug is active, in a program that was built with all of Senkei's deliberate
+// bugs compiled in.
 //
 // The function Is has no callers in the source tree. It is called only from the patched copies of source
 // files that bugs.Overlay generates.

@@ -9,7 +9,7 @@ import (
 )
 
 // Exit codes. A command exits with 0 if the verdict is valid, or if a certificate is verified. The codes are part of
-// Senkei's public interface and must not change (see docs/compatibility.md).
+// Senkei's public interface and must not change.
 const (
 	ExitInvalid      = 1   // a violation was found, or a certificate is rejected
 	ExitUnknown      = 2   // no verdict was reached

@@ -1,7 +1,6 @@
-// Package invariants, an implementation detail of Senkei, checks a cluster of reference nodes after every
-// step, and reports the first violation of Raft's rules or of the store's contract with its clients. It
-// observes the servers' messages, writes, applied changes, replies and disks. It needs no client history,
-// modifies nothing, and reuses none of the logic of package raft.
+// Package invariants checks a cluster of reference nodes after every step, and reports the first violation of Raft's
+// rules or of the store's contract with its clients. It observes the servers' messages, writes, applied changes,
+// replies and disks. It needs no client history, modifies nothing, and reuses none of the logic of package raft.
 //
 // Create one [Ledger] per run, and tell it what happens:
 //

@@ -1,7 +1,7 @@
-// Package rules, an implementation detail of Senkei, checks Raft's rules against the status and the messages
-// that nodes report. It reports a violation at the very step in which it happens. The rules are from Ongaro
-// and Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, extended version, Figures 2 and
-// 3. A rule is skipped if the nodes do not report the fields that it needs.
+// Package rules checks Raft's rules against the status and the messages that nodes report. It reports a violation at
+// the very step in which it happens. The rules are from Ongaro and Ousterhout, "In Search of an Understandable
+// Consensus Algorithm", 2014, extended version, Figures 2 and 3. A rule is skipped if the nodes do not report the
+// fields that it needs.
 //
 // Create one Judge per run. Call Judge.Started when a node starts, Judge.Told with each status, and
 // Judge.Sent with each message. Judge.Broken returns the first violation.

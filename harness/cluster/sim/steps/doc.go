@@ -1,6 +1,5 @@
-// Package steps, an implementation detail of Senkei, checks each step of one reference server against a model
-// of its design. Given the server's state and inputs, it verifies that the server behaved exactly as packages
-// raft and replica specify.
+// Package steps checks each step of one reference server against a model of its design. Given the server's state and
+// inputs, it verifies that the server behaved exactly as packages raft and replica specify.
 //
 // This catches a bug the first time that the faulty code runs. By contrast, the checks in the "invariants"
 // package see only the damage that a bug does to a cluster, which may take a rare combination of faults.
