@@ -6,9 +6,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cespare/xxhash/v2"
-
 	"senkei/checker/model"
+	"senkei/checker/models/internal/dict"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/sum"
 	"senkei/history"
 )
 
@@ -32,7 +33,7 @@ var _ model.Hinter[BankState] = Bank{}
 
 // BankState maps accounts to their nonzero balances. Two reserved keys, balancesUnknownKey and untrackedKey,
 // record which balances are unknown.
-type BankState struct{ dict dict }
+type BankState struct{ dict dict.Map }
 
 const (
 	// balancesUnknownKey is a reserved key in a BankState. It is present until the balances are first read or
@@ -45,13 +46,13 @@ const (
 
 // String returns the balances, such as "{1: -3, 2: 3}".
 func (s BankState) String() string {
-	if s.dict.has(balancesUnknownKey) {
+	if s.dict.Has(balancesUnknownKey) {
 		return "what nobody had read yet"
 	}
 	var pairs []history.Value
-	for _, account := range s.dict.keys() {
+	for _, account := range s.dict.Keys() {
 		if account != untrackedKey {
-			pairs = append(pairs, history.Value(fmt.Sprintf("%s: %d", string(account), s.dict.count(account))))
+			pairs = append(pairs, history.Value(fmt.Sprintf("%s: %d", string(account), s.dict.Count(account))))
 		}
 	}
 	return formatElements("{", pairs, "}")
@@ -74,8 +75,9 @@ func (Bank) Admit(in history.Input) error {
 
 func (b Bank) Hints() model.Hints[BankState] {
 	return model.Hints[BankState]{
-		Kind: b.kind, StateBytes: func(s BankState) int { return s.dict.bytes() },
-		Prepare: b.prepare, Sums: sumsOfBank, Removable: removableReads(history.Read),
+		Kind: b.kind, StateBytes: func(s BankState) int { return s.dict.Bytes() },
+		Prepare: b.prepare, Removable: removableReads(history.Read),
+		Sums: func(ops []history.Op) (model.Sums, bool) { return sum.EncodeBank(ops, canonicalAccount) },
 	}
 }
 
@@ -112,7 +114,7 @@ func (Bank) prepare(ops []history.Op) model.Model[BankState] {
 func makesBalancesKnown(op *history.Op) bool {
 	setsAll := op.In.F == history.Write && op.In.Value.IsMap()
 	fixesAll := op.In.F == history.Read || setsAll
-	return isAcked(*op) && fixesAll
+	return inspect.IsAcked(*op) && fixesAll
 }
 
 // Begin returns the operations that set up the initial balances. v is either a map of balances, such as {"0":
@@ -126,7 +128,7 @@ func (Bank) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 		}
 		return nil, nil
 	}
-	if balance, ok := parseInt(v, initialMax); ok {
+	if balance, ok := inspect.ParseInt(v, initialMax); ok {
 		var all []history.Entry
 		for _, account := range accountsOf(ops, true) {
 			all = append(all, history.Entry{Key: account, Value: history.Int(balance)})
@@ -136,7 +138,7 @@ func (Bank) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	}
 	malformed := !v.IsMap()
 	for _, balance := range v.Entries() {
-		_, isNumber := parseInt(balance, initialMax)
+		_, isNumber := inspect.ParseInt(balance, initialMax)
 		malformed = malformed || !isNumber
 	}
 	if malformed {
@@ -159,7 +161,7 @@ func accountsOf(ops []history.Op, all bool) []history.Value {
 				}
 			}
 		}
-		if op.In.F == history.Read && isAcked(*op) {
+		if op.In.F == history.Read && inspect.IsAcked(*op) {
 			for account := range op.Out.Value.Entries() {
 				met[canonicalAccount(account)] = all
 			}
@@ -179,7 +181,7 @@ func accountsOf(ops []history.Op, all bool) []history.Value {
 // string "0" names account 0.
 func canonicalAccount(v history.Value) history.Value {
 	if text, isText := v.Text(); isText {
-		n, isNumber := parseInt(history.Value(text), math.MaxInt64)
+		n, isNumber := inspect.ParseInt(history.Value(text), math.MaxInt64)
 		if isNumber && history.Int(n) == history.Value(text) {
 			return history.Value(text)
 		}
@@ -188,7 +190,7 @@ func canonicalAccount(v history.Value) history.Value {
 }
 
 // Init returns a state that holds no balances, only a marker that says that they are still unknown.
-func (Bank) Init() BankState { return BankState{dict{}.put(balancesUnknownKey, history.Absent)} }
+func (Bank) Init() BankState { return BankState{dict.Map{}.Put(balancesUnknownKey, history.Absent)} }
 
 // Step applies a client's transfer or read, or the synthetic write with which [Bank.Begin] sets up the initial
 // state.
@@ -196,15 +198,15 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 	switch op.In.F {
 	case history.Transfer:
 		m, _ := history.ParseTransfer(op.In.Value)
-		if s.dict.has(balancesUnknownKey) {
+		if s.dict.Has(balancesUnknownKey) {
 			return s, true
 		}
 		return s.add(m.From, -m.Amount).add(m.To, m.Amount), true
 	case history.Read:
 		switch {
-		case !isAcked(op):
+		case !inspect.IsAcked(op):
 			return s, true
-		case s.dict.has(balancesUnknownKey):
+		case s.dict.Has(balancesUnknownKey):
 			return s.withBalances(op.Out.Value)
 		default:
 			return s, s.equals(op.Out.Value)
@@ -217,7 +219,7 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 		}
 		// The user gave no initial balances, so the model has to learn them from a read. op.In.Value lists the
 		// accounts for which that is impossible, because they appear only in transfers. Do not track them.
-		return BankState{s.dict.put(untrackedKey, op.In.Value)}, true
+		return BankState{s.dict.Put(untrackedKey, op.In.Value)}, true
 	default:
 		panic(unsupportedFunc("bank", op.In))
 	}
@@ -227,25 +229,25 @@ func (Bank) Step(s BankState, op history.Op) (next BankState, ok bool) {
 // ever shows that account (see untrackedKey).
 func (s BankState) add(account history.Value, amount int64) BankState {
 	account = canonicalAccount(account)
-	untracked, _ := s.dict.get(untrackedKey)
+	untracked, _ := s.dict.Get(untrackedKey)
 	for other := range untracked.Elements() {
 		if other == account {
 			return s
 		}
 	}
-	return BankState{s.dict.plus(account, amount)}
+	return BankState{s.dict.Add(account, amount)}
 }
 
 // withBalances returns s with its balances set for the first time. s must hold no balances yet. ok is false
 // unless the argument is a map of integers or history.Absent.
 func (s BankState) withBalances(balances history.Value) (next BankState, ok bool) {
-	next = BankState{s.dict.remove(balancesUnknownKey)}
+	next = BankState{s.dict.Remove(balancesUnknownKey)}
 	for account, balance := range balances.Entries() {
-		n, isNumber := parseInt(balance, 1<<62)
+		n, isNumber := inspect.ParseInt(balance, 1<<62)
 		if !isNumber {
 			return s, false
 		}
-		next.dict = next.dict.plus(canonicalAccount(account), n)
+		next.dict = next.dict.Add(canonicalAccount(account), n)
 	}
 	return next, balances.IsMap() || balances == history.Absent
 }
@@ -253,8 +255,8 @@ func (s BankState) withBalances(balances history.Value) (next BankState, ok bool
 // equals reports whether the result of a read matches the balances. The result may list or omit accounts with
 // a zero balance.
 func (s BankState) equals(read history.Value) bool {
-	size := s.dict.size
-	if s.dict.has(untrackedKey) {
+	size := s.dict.Len()
+	if s.dict.Has(untrackedKey) {
 		size--
 	}
 	if !read.IsMap() {
@@ -262,8 +264,8 @@ func (s BankState) equals(read history.Value) bool {
 	}
 	met := 0
 	for account, balance := range read.Entries() {
-		n, isNumber := parseInt(balance, 1<<62)
-		if !isNumber || n != s.dict.count(canonicalAccount(account)) {
+		n, isNumber := inspect.ParseInt(balance, 1<<62)
+		if !isNumber || n != s.dict.Count(canonicalAccount(account)) {
 			return false
 		}
 		if n != 0 {
@@ -287,117 +289,17 @@ func (Bank) Why(s BankState, op history.Op) string {
 	return text
 }
 
-func (s BankState) sum() (sum int64) {
-	for account := range s.dict.all() {
+func (s BankState) sum() (total int64) {
+	for account := range s.dict.All() {
 		if account != untrackedKey {
-			sum += s.dict.count(account)
+			total += s.dict.Count(account)
 		}
 	}
-	return sum
+	return total
 }
 
-// sumsOfBank lets the checker treat a bank like a single counter, which is much faster to check (see
-// model.Sums). The counter's value is a weighted sum of the balances, in which each account's weight is a hash
-// of its name.
-//
-// Say that account a has weight 3 and account b has weight 7. A read of {a: 10, b: 1} then counts as a read of
-// 37, and a transfer of 1 from a to b counts as adding 4.
-func sumsOfBank(ops []history.Op) (model.Sums, bool) {
-	s, untracked := model.Sums{Terms: make([]model.Term, len(ops))}, map[history.Value]bool{}
-	weight := func(account history.Value) uint64 {
-		account = canonicalAccount(account)
-		if untracked[account] {
-			return 0
-		}
-		return xxhash.Sum64String(string(account)) | 1
-	}
-	for i := range ops {
-		op, t := &ops[i], &s.Terms[i]
-		found := op.Out.Value
-		switch {
-		case op.In.F == history.Transfer:
-			m, _ := history.ParseTransfer(op.In.Value)
-			t.Sum = uint64(m.Amount) * (weight(m.To) - weight(m.From))
-			continue
-		case op.In.F == history.Write && !op.In.Value.IsMap():
-			for account := range op.In.Value.Elements() {
-				untracked[account] = true
-			}
-			continue
-		case op.In.F == history.Write:
-			found = op.In.Value
-		}
-		t.Reads = true
-		for account, balance := range found.Entries() {
-			n, isNumber := parseInt(balance, math.MaxInt64)
-			if !isNumber {
-				return s, false
-			}
-			t.Sum += uint64(n) * weight(account)
-		}
-	}
-	return s, true
-}
-
-// narrate describes a read whose result is impossible. If the read shows the wrong total, Explain says how
-// much money was created or lost. Otherwise it says that no combination of the transfers leads to that
-// result.
-func (Bank) narrate(ops, essential []history.Op, _ history.Op) *narrative {
-	last := essential[len(essential)-1]
-	found, isRead := BankState{}.withBalances(last.Out.Value)
-	if last.In.F != history.Read || !isRead {
-		return nil
-	}
-	claim := fmt.Sprintf("%s's read%s found %s", clientName(last), last.On(), last.Out.Value)
-	reads := filterByFunc(essential, history.Read)
-	was, fromRead, known := bankTotal(ops, reads[0])
-	showsTotal := len(reads) == 2 || (len(reads) < 2 && !fromRead) // known from a second read or the initial balances
-	if is := found.sum(); known && is != was && showsTotal {
-		source := "the accounts began with"
-		if fromRead {
-			source = fmt.Sprintf("%s's read%s found", clientName(reads[0]), reads[0].On())
-		}
-		change := fmt.Sprintf("%d went missing", was-is)
-		if is > was {
-			change = fmt.Sprintf("%d came from nowhere", is-was)
-		}
-		return tell(fmt.Sprintf("%s, which makes %d, but %s %d: %s", claim, is, source, was, change)).about(reads...)
-	}
-	moved, together := filterByFunc(essential, history.Transfer), ""
-	if len(moved) > 0 {
-		together = " together with " + listRequests(moved)
-	}
-	switch {
-	case len(reads) == 1:
-		return tell(fmt.Sprintf("%s, but no combination of the transfers begun by then leads there%s",
-			claim, together)).about(last).about(lastListed(moved)...)
-	case len(reads) == 2:
-		first := reads[0]
-		outside := func(op history.Op) bool { return !precedes(first, op) || !precedes(op, last) }
-		if len(moved) > 0 && !slices.ContainsFunc(moved, outside) {
-			return tell(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in "+
-				"between, and no other transfers make up for that", claim, clientName(first), first.On(),
-				first.Out.Value, listRequests(moved))).about(reads...).about(lastListed(moved)...)
-		}
-		return tell(fmt.Sprintf(
-			"%s, and %s's read%s found %s: no combination of transfers leads from one to the other%s",
-			claim, clientName(first), first.On(), first.Out.Value, together)).about(reads...).about(lastListed(moved)...)
-	default:
-		return nil
-	}
-}
-
-// bankTotal returns the total amount of money in the bank. It adds up the initial balances if they were given.
-// Otherwise it adds up the result of the given read, and sets fromRead.
-//
-// known is false if the total is unreliable, because there are accounts whose balances no read returned.
-func bankTotal(ops []history.Op, read history.Op) (sum int64, fromRead, known bool) {
-	for _, op := range ops {
-		if model.IsStep(op) {
-			s, _ := BankState{}.withBalances(op.In.Value)
-			return s.sum(), false, op.In.Value.IsMap()
-		}
-	}
-	s, known := BankState{}.withBalances(read.Out.Value)
-	return s.sum(), true, known
+// totalBalance adds up a map of balances. ok is false unless the argument is a map of integers or history.Absent.
+func totalBalance(balances history.Value) (total int64, ok bool) {
+	s, ok := BankState{}.withBalances(balances)
+	return s.sum(), ok
 }

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -45,15 +45,6 @@ func stepPerElement(
 	return steps, nil
 }
 
-// describeOrigin returns phrase, which says how op's element got into the collection. If the element was
-// part of the initial state, it returns "was there from the beginning" instead.
-func describeOrigin(op history.Op, phrase string) string {
-	if model.IsStep(op) {
-		return "was there from the beginning"
-	}
-	return phrase
-}
-
 // initialWrite returns a setup step that writes the initial value v. If v is Absent, no step is needed.
 func initialWrite(v history.Value) ([]history.Op, error) { return optionalStep(history.Write, v) }
 
@@ -84,7 +75,7 @@ func (WatchedRegister) Begin(v history.Value, _ []history.Op) ([]history.Op, err
 
 // Begin returns the operations that give the keys their initial values. v is a map of values by key, such as
 // {"x": 1, "y": [2, 3]}. If v is not a map, every key starts with the value v.
-func (store Store) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
+func (m Store) Begin(v history.Value, ops []history.Op) ([]history.Op, error) {
 	var first []history.Micro
 	begins := func(key string, v history.Value) {
 		if !v.IsList() {
@@ -104,7 +95,7 @@ func (store Store) Begin(v history.Value, ops []history.Op) ([]history.Op, error
 	default:
 		met := map[string]bool{}
 		for i := range ops {
-			for _, part := range store.micros(&ops[i]) {
+			for _, part := range m.cache.Micros(&ops[i]) {
 				if !met[part.Key] {
 					met[part.Key] = true
 					begins(part.Key, v)
@@ -145,7 +136,7 @@ func (FencedLock) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 	for name, token := range v.Entries() {
 		held, v = name == `"held"`, token
 	}
-	if n, ok := parseInt(v, math.MaxInt64); !ok || n < 1 {
+	if n, ok := inspect.ParseInt(v, math.MaxInt64); !ok || n < 1 {
 		return nil, errors.New(`a lock with tokens begins free after its last token, such as 33, ` +
 			`or held with it, such as '{"held":33}'`)
 	}
@@ -177,7 +168,7 @@ func (Set) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
 
 // Begin returns the operations that give the counter the initial value v, an integer within ±10¹⁵.
 func (Counter) Begin(v history.Value, _ []history.Op) ([]history.Op, error) {
-	if _, ok := parseInt(v, initialMax); !ok && v != history.Absent {
+	if _, ok := inspect.ParseInt(v, initialMax); !ok && v != history.Absent {
 		return nil, fmt.Errorf("a counter begins with a whole number from -%d to %d, such as 100",
 			int64(initialMax), int64(initialMax))
 	}

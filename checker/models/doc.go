@@ -1,20 +1,26 @@
 // Package models provides the sequential specifications that histories are checked against: registers, locks, sets,
 // queues, logs, a transactional store and others. Each implements model.Model and is pure. Start with Register, the
-// simplest. Large states use the type dict, an immutable map that == compares by content.
+// simplest. Large states are a dict.Map, an immutable map that == compares by content.
 //
-// # Checking without a search
+// # Algorithms
 //
-// Many models also implement model.Decider, which checks some histories without a search. A decider that is unsure
-// must report that it does not apply, and a search takes over. Most deciders work in one of two ways:
+// A model's Step says which histories are legal. Its other methods help the checker: they decide some histories without
+// a search (model.Decider), speed up a search (model.Hints), and put a violation into words (model.Explainer). The
+// algorithms behind those methods lie under internal, in one package for each family:
 //
-//   - Sets, lists, logs, leases and versioned registers work out the order from the results. For
-//     example, offset 3 comes before offset 4. They then check that order against real time (ranks.go).
-//   - Queues and stacks work out when each element is certainly present. They then check each removal
-//     against those times (queue_decide.go).
+//   - register: Register
+//   - kv: KV
+//   - versioned: VersionedRegister and WatchedRegister
+//   - growonly: Set and List
+//   - appendlog: Log
+//   - queue: FIFOQueue, UnorderedQueue, PriorityQueue and Stack
+//   - lock: Mutex, OwnedMutex, FencedLock, Lease and Semaphore
+//   - sum: Counter and Bank
+//   - uniqueid: IDs
+//   - store: Store
 //
-// A decider backs a violation with a proof: a subset of the history that is not linearizable either. Not every
-// subset will do. Drop the write of 1, and a correct read of 1 looks wrong. So the comment on a Decide method
-// usually lists the operations that are safe to omit.
+// The families share four packages. Package inspect classifies operations, decision checks an inferred order against
+// real time, prose builds sentences, and collection explains lost and repeated elements.
 //
 // # Conventions
 //

@@ -9,7 +9,7 @@ import (
 	"senkei/history"
 )
 
-// TestDecideCommentExamples checks the worked examples in the comments of the Decide methods. Each
+// TestDecideCommentExamples checks the worked examples in the comments of the Decide functions. Each
 // must be a violation, and must become legal when all its operations overlap.
 func TestDecideCommentExamples(t *testing.T) {
 	op := func(invoke, complete int, f history.Func, argument, result history.Value) history.Op {

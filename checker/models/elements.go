@@ -2,6 +2,7 @@ package models
 
 import (
 	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -17,7 +18,7 @@ func (elementwise) Parts(op history.Op) []string {
 	switch {
 	case op.In.Value != history.Absent:
 		return []string{string(op.In.Value)}
-	case isRemoval(op) && op.Out.Value != history.Absent:
+	case inspect.IsRemoval(op) && op.Out.Value != history.Absent:
 		return []string{string(op.Out.Value)}
 	}
 	var names []string

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
-	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/lock"
 	"senkei/history"
 )
 
@@ -41,7 +41,7 @@ func (FencedLock) Name() string { return "fenced lock" }
 
 // Admit accepts the operations "acquire" and "release". A release may name a token, which must be an integer.
 func (FencedLock) Admit(in history.Input) error {
-	if _, ok := parseInt(in.Value, math.MaxInt64); in.F == history.Release && in.Value != history.Absent && !ok {
+	if _, ok := inspect.ParseInt(in.Value, math.MaxInt64); in.F == history.Release && in.Value != history.Absent && !ok {
 		return errors.New("a token is a whole number")
 	}
 	return admitOnly(in, history.Acquire, history.Release)
@@ -57,7 +57,7 @@ func (l FencedLock) Step(s FencedLockState, op history.Op) (next FencedLockState
 	case history.Release:
 		token, fits := s.release(op.In.Value)
 		if !fits {
-			return s, !isAcked(op)
+			return s, !inspect.IsAcked(op)
 		}
 		return FencedLockState{Token: token}, true
 	default:
@@ -67,9 +67,9 @@ func (l FencedLock) Step(s FencedLockState, op history.Op) (next FencedLockState
 
 func (FencedLock) acquire(s FencedLockState, op history.Op) (next FencedLockState, ok bool) {
 	if s.Held {
-		return s, !isAcked(op)
+		return s, !inspect.IsAcked(op)
 	}
-	token, isToken := parseInt(op.Out.Value, math.MaxInt64)
+	token, isToken := inspect.ParseInt(op.Out.Value, math.MaxInt64)
 	switch {
 	case op.Out.Value == history.Absent:
 		return FencedLockState{Held: true, Token: s.Token + 1}, true
@@ -88,7 +88,7 @@ func (s FencedLockState) release(v history.Value) (token int64, fits bool) {
 	if v == history.Absent {
 		return s.Token, s.Held
 	}
-	token, isToken := parseInt(v, math.MaxInt64)
+	token, isToken := inspect.ParseInt(v, math.MaxInt64)
 	// If the acquire never returned its token, s.Token is only a lower bound. The holder may then have any
 	// higher token too.
 	possible := token == s.Token || (!s.Exact && token > s.Token)
@@ -110,29 +110,7 @@ func (FencedLock) Why(s FencedLockState, op history.Op) string {
 	}
 }
 
-// Rival returns the latest acquire that ended before op began, and got a token that is no less than that of op. In a
-// history with many unknown outcomes, a search would give up before only these two are left.
+// Rival returns the latest acquire that ended before op began, and got a token that is no less than that of op.
 func (FencedLock) Rival(ops []history.Op, op history.Op) (rival history.Op, found bool) {
-	token, ok := grantedToken(op)
-	if !ok {
-		return history.Op{}, false
-	}
-
-	for _, other := range slices.Backward(ops) {
-		earlier, ok := grantedToken(other)
-		if ok && earlier >= token && precedes(other, op) {
-			return other, true
-		}
-	}
-	return history.Op{}, false
-}
-
-// grantedToken returns the token that op got, if op is a client's acknowledged acquire and the token is valid.
-func grantedToken(op history.Op) (token int64, ok bool) {
-	if op.In.F != history.Acquire || !isAcked(op) || model.IsStep(op) {
-		return 0, false
-	}
-
-	token, ok = parseInt(op.Out.Value, math.MaxInt64)
-	return token, ok && token >= 1
+	return lock.FindRival(ops, op)
 }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/dict"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/queue"
 	"senkei/history"
 )
 
@@ -25,7 +28,7 @@ var (
 
 // FIFOQueueState holds the elements, keyed by the sequence numbers of their enqueues.
 type FIFOQueueState struct {
-	elements   dict
+	elements   dict.Map
 	head, tail int64 // sequence numbers of the oldest element and of the next one to be enqueued
 	drains     drainProgress
 }
@@ -34,7 +37,7 @@ type FIFOQueueState struct {
 func (s FIFOQueueState) String() string {
 	var items []history.Value
 	for n := s.head; n < s.tail; n++ {
-		items = append(items, s.elements.at(n))
+		items = append(items, s.elements.At(n))
 	}
 	return formatElements("[", items, "]")
 }
@@ -43,7 +46,7 @@ func (s FIFOQueueState) pop() FIFOQueueState {
 	if s.head == s.tail {
 		return s
 	}
-	s.elements = s.elements.remove(history.Int(s.head))
+	s.elements = s.elements.Remove(history.Int(s.head))
 	s.head++
 	return s
 }
@@ -59,8 +62,8 @@ func (FIFOQueue) Admit(in history.Input) error {
 func (FIFOQueue) Hints() model.Hints[FIFOQueueState] {
 	return model.Hints[FIFOQueueState]{
 		Kind:       removalKind,
-		StateBytes: func(s FIFOQueueState) int { return s.elements.bytes() + s.drains.bytes() },
-		Removable:  markIf(isEmptyRemoval),
+		StateBytes: func(s FIFOQueueState) int { return s.elements.Bytes() + s.drains.bytes() },
+		Removable:  inspect.MarkIf(isEmptyRemoval),
 	}
 }
 
@@ -70,17 +73,17 @@ func (FIFOQueue) Init() FIFOQueueState { return FIFOQueueState{} }
 func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok bool) {
 	switch op.In.F {
 	case history.Enqueue:
-		s.elements = s.elements.put(history.Int(s.tail), op.In.Value)
+		s.elements = s.elements.Put(history.Int(s.tail), op.In.Value)
 		s.tail++
 		return s, true
 	case history.Dequeue:
 		drains, inOrder := s.drains.recordDequeue(op.In)
 		s.drains = drains
 		// An empty queue yields Absent here, which is also what a dequeue returns when it finds nothing.
-		matches := !isAcked(op) || op.Out.Value == s.elements.at(s.head)
+		matches := !inspect.IsAcked(op) || op.Out.Value == s.elements.At(s.head)
 		return s.pop(), inOrder && matches
 	case history.Drain:
-		return FIFOQueueState{head: s.tail, tail: s.tail, drains: s.drains}, !isAcked(op) || s.equals(op.Out.Value)
+		return FIFOQueueState{head: s.tail, tail: s.tail, drains: s.drains}, !inspect.IsAcked(op) || s.equals(op.Out.Value)
 	default:
 		panic(unsupportedFunc("FIFO queue", op.In))
 	}
@@ -91,12 +94,12 @@ func (FIFOQueue) Step(s FIFOQueueState, op history.Op) (next FIFOQueueState, ok 
 func (s FIFOQueueState) equals(list history.Value) bool {
 	n := s.head
 	for v := range list.Elements() {
-		if n == s.tail || v != s.elements.at(n) {
+		if n == s.tail || v != s.elements.At(n) {
 			return false
 		}
 		n++
 	}
-	return n == s.tail && isListOrAbsent(list)
+	return n == s.tail && inspect.IsListOrAbsent(list)
 }
 
 // Why returns the reason that Step refused op. It reports the queue's actual contents.
@@ -109,24 +112,13 @@ func (FIFOQueue) Why(s FIFOQueueState, op history.Op) string {
 	case s.head == s.tail:
 		return fmt.Sprintf("it returned %s but the queue was empty", op.Out.Value)
 	default:
-		return fmt.Sprintf("it returned %s but the oldest element was %s", op.Out.Value, s.elements.at(s.head))
+		return fmt.Sprintf("it returned %s but the oldest element was %s", op.Out.Value, s.elements.At(s.head))
 	}
 }
 
-// isEmptyRemoval reports whether op is a dequeue or pop that found the collection empty. Such an operation removes
-// nothing, so a legal history stays legal without it.
-func isEmptyRemoval(op *history.Op) bool {
-	return isRemoval(*op) && isAcked(*op) && op.Out.Value == history.Absent
-}
+// Decide implements [model.Decider]. It takes O(n log n) time if no element was enqueued twice, and otherwise runs a
+// specialized search.
+func (FIFOQueue) Decide(ops []history.Op) (model.Decision, bool) { return queue.DecideFIFO(ops) }
 
-// removalKind tells the search which operations on a queue or stack are read-only (see model.Hints.Kind).
-// These are the dequeues and pops that found nothing to remove.
-func removalKind(op *history.Op) model.Kind {
-	// A dequeue that finds nothing normally leaves the state unchanged. The exception is the last dequeue of a
-	// client that empties the queue in a loop (a non-atomic drain), because the state records how far each such
-	// loop has got. Those dequeues carry the drain's ID in In.Expect, so require that field to be unset.
-	if isEmptyRemoval(op) && op.In.Expect == history.Absent {
-		return model.Finds
-	}
-	return model.Transforms
-}
+// Order returns a linearization of a history that Decide has found legal.
+func (FIFOQueue) Order(ops []history.Op) []int { return queue.OrderFIFO(ops) }

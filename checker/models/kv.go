@@ -3,9 +3,10 @@ package models
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/kv"
 	"senkei/history"
 )
 
@@ -32,11 +33,11 @@ func (KV) Admit(in history.Input) error {
 func (k KV) Hints() model.Hints[history.Value] {
 	return model.Hints[history.Value]{
 		StateBytes: func(s history.Value) int { return len(s) },
-		Prepare:    k.prepare,
-		Lookahead:  k.lookahead,
-		Prune:      k.prune,
-		Removable:  k.removable,
-		Closure:    k.closure,
+		Prepare:    func(ops []history.Op) model.Model[history.Value] { return kv.Prepare(k, ops) },
+		Lookahead:  func(ops []history.Op) model.Lookahead[history.Value] { return kv.Lookahead(ops, k.Step) },
+		Prune:      kv.Prune,
+		Removable:  kv.MarkRemovable,
+		Closure:    kv.Closure,
 	}
 }
 
@@ -49,7 +50,7 @@ func (KV) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 	case history.Append:
 		before, isText := s.Text()
 		if s != history.Absent && !isText {
-			return s, !isAcked(op)
+			return s, !inspect.IsAcked(op)
 		}
 		more, _ := op.In.Value.Text()
 		return history.Text(before + more), true
@@ -76,22 +77,36 @@ func (KV) Why(s history.Value, op history.Op) string {
 	return Register{}.Why(s, op)
 }
 
-// removable marks the operations that no other operation's result depends on, so that a legal history stays
-// legal without them (see model.Hints.Removable). It always marks the read-only operations. It also marks the
-// updates that nobody observed, but only if the history can be translated into register operations.
-func (KV) removable(ops []history.Op) []bool {
-	if list, ok := toRegisterOps(ops); ok {
-		return Register{}.removable(list)
+// Decide implements [model.Decider]. It usually decides a history with deletes and unique values. In a history with
+// appends, it finds only simple violations.
+func (k KV) Decide(ops []history.Op) (model.Decision, bool) { return kv.Decide(ops, k.Step) }
+
+// Order returns a linearization of a history that Decide has found legal.
+func (KV) Order(ops []history.Op) []int { return kv.Order(ops) }
+
+// Infer lets a key with appends be checked as a register. An append concatenates a string to the key's value, and
+// Infer works out from the reads what that value was.
+//
+// For example, one client writes "a", another appends "b", and a read returns "ab". The append then counts as a
+// compare-and-set from "a" to "ab". An append whose text nobody observed counts as a plain write of a unique value.
+//
+// Infer fails if it cannot tell which operation produced a value. It also fails unless all stored values are
+// non-empty strings.
+func (KV) Infer(ops []history.Op) (model.Cell[history.Value], bool) {
+	appends, ok := kv.InferAppends(ops)
+	return inferredKV{appends: appends}, ok
+}
+
+// inferredKV is a KV that is specialized to one history, whose appends it treats as register operations.
+type inferredKV struct {
+	KV
+	appends kv.Appends
+}
+
+// Access classifies op's effect on the key.
+func (k inferredKV) Access(op *history.Op) model.Access[history.Value] {
+	if op.In.F == history.Append {
+		return k.appends.Access(op)
 	}
-	return markIf(isReadOnly)(ops)
-}
-
-// fitsRegister reports whether ops has neither deletes nor appends.
-func fitsRegister(ops []history.Op) bool {
-	return !slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F == history.Delete || op.In.F == history.Append })
-}
-
-// isReadOnly reports whether op is a read or a refused compare-and-set.
-func isReadOnly(op *history.Op) bool {
-	return op.In.F == history.Read || isRefusedCAS(op)
+	return k.KV.Access(op)
 }

@@ -60,7 +60,7 @@ func TestLeaseDecideAgreesWithBruteForce(t *testing.T) {
 	require.Greater(t, proofs, illegal/5)
 }
 
-// leaseRule restates which operations Lease.Decide may omit from a proof, given that the marked
+// leaseRule restates which operations lock.DecideLease may omit from a proof, given that the marked
 // ones stay.
 func leaseRule(ops []history.Op, stays []bool, i int) bool {
 	if ops[i].In.F == history.Release {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/growonly"
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -30,7 +32,7 @@ func (l List) Hints() model.Hints[history.Value] {
 	return model.Hints[history.Value]{
 		Kind:       kindWithReads(history.Read),
 		StateBytes: func(s history.Value) int { return len(s) },
-		Removable:  removableUnobserved,
+		Removable:  growonly.MarkRemovable,
 	}
 }
 
@@ -42,7 +44,7 @@ func (List) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
 		return appendToList(s, op.In.Value), true
 	case history.Read:
 		bothEmpty := op.Out.Value == history.Absent && s == history.List()
-		return s, !isAcked(op) || op.Out.Value == s || bothEmpty
+		return s, !inspect.IsAcked(op) || op.Out.Value == s || bothEmpty
 	default:
 		panic(unsupportedFunc("list", op.In))
 	}
@@ -60,3 +62,10 @@ func appendToList(list, v history.Value) history.Value {
 func (List) Why(s history.Value, op history.Op) string {
 	return fmt.Sprintf("it returned %s but the list was %s", op.Out.Value, s)
 }
+
+// Decide implements [model.Decider]. It takes O(n log n) time plus time linear in the size of the results, and
+// requires that no value is appended twice.
+func (List) Decide(ops []history.Op) (model.Decision, bool) { return growonly.DecideList(ops) }
+
+// Order returns a linearization of a history that Decide has found legal.
+func (List) Order(ops []history.Op) []int { return growonly.OrderList(ops) }

@@ -1,6 +1,7 @@
 package models
 
 import (
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -35,9 +36,9 @@ func (Mutex) Init() MutexState { return false }
 func (Mutex) Step(s MutexState, op history.Op) (next MutexState, ok bool) {
 	switch op.In.F {
 	case history.Acquire:
-		return true, !bool(s) || !isAcked(op)
+		return true, !bool(s) || !inspect.IsAcked(op)
 	case history.Release:
-		return false, bool(s) || !isAcked(op)
+		return false, bool(s) || !inspect.IsAcked(op)
 	default:
 		panic(unsupportedFunc("mutex", op.In))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -70,7 +71,7 @@ func (OwnedMutex) Step(s OwnedMutexState, op history.Op) (next OwnedMutexState, 
 	case op.In.F != history.Acquire && op.In.F != history.Release:
 		panic(unsupportedFunc("owned mutex", op.In))
 	}
-	return s, !isAcked(op)
+	return s, !inspect.IsAcked(op)
 }
 
 // Why returns the reason that Step refused op. It reports the mutex's actual state.

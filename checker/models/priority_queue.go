@@ -6,6 +6,9 @@ import (
 	"math"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/dict"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/queue"
 	"senkei/history"
 )
 
@@ -24,15 +27,15 @@ var (
 
 // PriorityQueueState holds the count of each element.
 type PriorityQueueState struct {
-	dict   dict
+	dict   dict.Map
 	drains drainProgress
 }
 
 // String returns the elements in unspecified order, such as "{1, 2, 2}".
 func (s PriorityQueueState) String() string {
 	var items []history.Value
-	for v := range s.dict.all() {
-		for range s.dict.count(v) {
+	for v := range s.dict.All() {
+		for range s.dict.Count(v) {
 			items = append(items, v)
 		}
 	}
@@ -42,8 +45,8 @@ func (s PriorityQueueState) String() string {
 // least returns the smallest element, or Absent if the queue is empty.
 func (s PriorityQueueState) least() history.Value {
 	found, smallest := history.Value(history.Absent), int64(0)
-	for v := range s.dict.all() {
-		if n, _ := parseInt(v, math.MaxInt64); found == history.Absent || n < smallest {
+	for v := range s.dict.All() {
+		if n, _ := inspect.ParseInt(v, math.MaxInt64); found == history.Absent || n < smallest {
 			found, smallest = v, n
 		}
 	}
@@ -55,7 +58,7 @@ func (PriorityQueue) Name() string { return "priority queue" }
 
 // Admit accepts enqueue of an integer, dequeue and drain.
 func (PriorityQueue) Admit(in history.Input) error {
-	if _, ok := parseInt(in.Value, math.MaxInt64); in.F == history.Enqueue && !ok {
+	if _, ok := inspect.ParseInt(in.Value, math.MaxInt64); in.F == history.Enqueue && !ok {
 		return errors.New("an element of a priority queue is a whole number; the smallest comes first")
 	}
 	return admitOnly(in, history.Enqueue, history.Dequeue, history.Drain)
@@ -69,8 +72,8 @@ func (PriorityQueue) Read(ops []history.Op) []history.Op { return model.Gradual(
 func (q PriorityQueue) Hints() model.Hints[PriorityQueueState] {
 	return model.Hints[PriorityQueueState]{
 		Kind:       removalKind,
-		StateBytes: func(s PriorityQueueState) int { return s.dict.bytes() + s.drains.bytes() },
-		Removable:  markIf(isEmptyRemoval),
+		StateBytes: func(s PriorityQueueState) int { return s.dict.Bytes() + s.drains.bytes() },
+		Removable:  inspect.MarkIf(isEmptyRemoval),
 	}
 }
 
@@ -80,16 +83,16 @@ func (PriorityQueue) Init() PriorityQueueState { return PriorityQueueState{} }
 func (PriorityQueue) Step(s PriorityQueueState, op history.Op) (next PriorityQueueState, ok bool) {
 	switch op.In.F {
 	case history.Enqueue:
-		s.dict = s.dict.plus(op.In.Value, 1)
+		s.dict = s.dict.Add(op.In.Value, 1)
 		return s, true
 	case history.Dequeue:
 		drains, inOrder := s.drains.recordDequeue(op.In)
 		s.drains = drains
 		least := s.least()
-		matches := !isAcked(op) || op.Out.Value == least
+		matches := !inspect.IsAcked(op) || op.Out.Value == least
 		ok = inOrder && matches
 		if ok && least != history.Absent {
-			s.dict = s.dict.plus(least, -1)
+			s.dict = s.dict.Add(least, -1)
 		}
 		return s, ok
 	case history.Drain:
@@ -97,9 +100,9 @@ func (PriorityQueue) Step(s PriorityQueueState, op history.Op) (next PriorityQue
 			if v != s.least() || v == history.Absent {
 				return s, false
 			}
-			s.dict = s.dict.plus(v, -1)
+			s.dict = s.dict.Add(v, -1)
 		}
-		return PriorityQueueState{drains: s.drains}, !isAcked(op) || s.dict.size == 0
+		return PriorityQueueState{drains: s.drains}, !inspect.IsAcked(op) || s.dict.Len() == 0
 	default:
 		panic(unsupportedFunc("priority queue", op.In))
 	}
@@ -115,3 +118,12 @@ func (PriorityQueue) Why(s PriorityQueueState, op history.Op) string {
 	}
 	return fmt.Sprintf("it returned %s but the queue was empty", op.Out.Value)
 }
+
+// Decide implements [model.Decider]. It takes O(n log n) time. It may leave the history undecided, for example if the
+// answer depends on a dequeue of unknown outcome.
+func (PriorityQueue) Decide(ops []history.Op) (model.Decision, bool) {
+	return queue.DecidePriority(ops)
+}
+
+// Order returns a linearization of a history that Decide has found legal.
+func (PriorityQueue) Order(ops []history.Op) []int { return queue.OrderPriority(ops) }

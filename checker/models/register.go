@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/register"
 	"senkei/history"
 )
 
@@ -24,8 +26,8 @@ func (Register) Admit(in history.Input) error {
 	return admitOnly(in, history.Read, history.Write, history.CAS, history.Delete)
 }
 
-func (r Register) Hints() model.Hints[history.Value] {
-	return model.Hints[history.Value]{Prune: r.prune, Removable: r.removable, Closure: r.closure}
+func (Register) Hints() model.Hints[history.Value] {
+	return model.Hints[history.Value]{Prune: register.Prune, Removable: register.MarkRemovable, Closure: register.Closure}
 }
 
 func (Register) Init() history.Value { return history.Absent }
@@ -61,7 +63,7 @@ func (Register) Access(op *history.Op) model.Access[history.Value] {
 		return model.Access[history.Value]{Kind: model.Stores, Stored: op.In.Value}
 	case op.In.F == history.Delete:
 		return model.Access[history.Value]{Kind: model.Stores, Stored: history.Absent}
-	case maySwap(op):
+	case inspect.MaySwap(op):
 		return model.Access[history.Value]{Kind: model.Swaps, Found: op.In.Expect, Stored: op.In.Value}
 	case !acknowledged:
 		return model.Access[history.Value]{Kind: model.Nothing}
@@ -84,30 +86,6 @@ func (Register) Why(s history.Value, op history.Op) string {
 	default:
 		return fmt.Sprintf("it was refused although the register held %s, as it expected", s)
 	}
-}
-
-// observedValue returns the value that op observed, if its result reveals one.
-func observedValue(op history.Op) (history.Value, bool) {
-	switch {
-	case op.Outcome != history.OK, op.In.F != history.Read && op.In.F != history.CAS:
-		return history.Absent, false
-	case op.Out.Swapped:
-		return op.In.Expect, true
-	default:
-		return op.Out.Value, true
-	}
-}
-
-// storedValue returns the value that op may have stored. The result is false if op failed or is read-only.
-// For a delete the value is Absent, and for an append it is only the appended text.
-func storedValue(op history.Op) (history.Value, bool) {
-	if isReadOnly(&op) || op.In.F == history.Watch || op.Outcome == history.Failed {
-		return history.Absent, false
-	}
-	if op.In.F == history.Delete {
-		return history.Absent, true
-	}
-	return op.In.Value, true
 }
 
 // Infer implements model.Cell, and always returns false. Its job is to work out which values an operation read and

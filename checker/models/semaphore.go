@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"senkei/checker/models/internal/inspect"
 	"senkei/history"
 )
 
@@ -32,7 +33,7 @@ func (Semaphore) Name() string { return "semaphore" }
 // Admit accepts acquire and release, each of which moves one permit. It also accepts write, which sets the
 // number of permits.
 func (Semaphore) Admit(in history.Input) error {
-	n, isNumber := parseInt(in.Value, permitsMax)
+	n, isNumber := inspect.ParseInt(in.Value, permitsMax)
 	movesPermit := in.F == history.Acquire || in.F == history.Release
 	switch {
 	case in.F == history.Write && (!isNumber || n < 1):
@@ -57,13 +58,13 @@ func (Semaphore) Step(s SemaphoreState, op history.Op) (next SemaphoreState, ok 
 	case history.Release:
 		next.Free++
 	case history.Write:
-		n, _ := parseInt(op.In.Value, permitsMax)
+		n, _ := inspect.ParseInt(op.In.Value, permitsMax)
 		return SemaphoreState{n, n}, true
 	default:
 		panic(unsupportedFunc("semaphore", op.In))
 	}
 	if next.Free < 0 || next.Free > s.Permits {
-		return s, !isAcked(op)
+		return s, !inspect.IsAcked(op)
 	}
 	return next, true
 }

@@ -1,10 +1,13 @@
 package models
 
 import (
+	"context"
 	"fmt"
-	"slices"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/dict"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/store"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -17,7 +20,7 @@ import (
 // A transaction costs one dict put per key that it changes. All keys are searched together, so the search can
 // cope only with much shorter histories than for a single key.
 type Store struct {
-	decoded map[history.Value][]history.Micro // cache of decoded transactions
+	cache store.Cache
 }
 
 var (
@@ -27,24 +30,24 @@ var (
 )
 
 // StoreState holds the values of the keys.
-type StoreState struct{ dict dict }
+type StoreState struct{ dict dict.Map }
 
 // String returns the keys with their values, such as "{x: 1, y: [2, 3]}".
 func (s StoreState) String() string {
 	var pairs []string
-	for _, key := range s.dict.keys() {
+	for _, key := range s.dict.Keys() {
 		pairs = append(pairs, fmt.Sprintf("%s: %s", string(key), s.get(string(key))))
 	}
 	return "{" + textfmt.JoinTruncated(pairs, maxShownElements) + "}"
 }
 
 func (s StoreState) get(key string) history.Value {
-	v, _ := s.dict.get(history.Value(key))
+	v, _ := s.dict.Get(history.Value(key))
 	return v
 }
 
 func (s StoreState) put(key string, v history.Value) StoreState {
-	return StoreState{s.dict.put(history.Value(key), v)}
+	return StoreState{s.dict.Put(history.Value(key), v)}
 }
 
 func (Store) ID() string   { return "store" }
@@ -53,14 +56,14 @@ func (Store) Name() string { return "store" }
 // Admit accepts only transactions.
 func (Store) Admit(in history.Input) error { return admitOnly(in, history.Txn) }
 
-func (store Store) Hints() model.Hints[StoreState] {
+func (m Store) Hints() model.Hints[StoreState] {
 	return model.Hints[StoreState]{
-		Kind:       store.kind,
-		StateBytes: func(s StoreState) int { return s.dict.bytes() },
-		Prepare:    store.prepare,
-		Lookahead:  store.lookahead,
-		Prune:      store.prune,
-		Removable:  store.removable,
+		Kind:       m.kind,
+		StateBytes: func(s StoreState) int { return s.dict.Bytes() },
+		Prepare:    m.prepare,
+		Lookahead:  m.lookahead,
+		Prune:      func(ops []history.Op) []history.Op { return store.Prune(ops, m.cache) },
+		Removable:  func(ops []history.Op) []bool { return store.MarkRemovable(ops, m.cache) },
 	}
 }
 
@@ -69,26 +72,29 @@ func (Store) Init() StoreState { return StoreState{} }
 // prepare implements the Prepare hint. It returns a Store that has decoded the transactions of ops in
 // advance.
 func (Store) prepare(ops []history.Op) model.Model[StoreState] {
-	read := make(map[history.Value][]history.Micro, len(ops))
-	for i := range ops {
-		if done := ops[i].Done(); read[done] == nil {
-			read[done] = slices.Collect(done.Micros())
-		}
+	return Store{store.NewCache(ops)}
+}
+
+// lookahead implements the Lookahead hint, which keeps the search from overwriting a value that a read still needs.
+func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
+	l := store.NewLookahead(ops, m.cache)
+	return model.Lookahead[StoreState]{
+		Needs: l.Needs,
+		Ends:  func(s StoreState, op int) []int32 { return l.Ends(s.dict, op) },
 	}
-	return Store{read}
 }
 
 // Step applies op. A transaction cannot commit if it appends to a value that is not a list. Step then refuses the
 // transaction if it reported success, and treats it as aborted if its outcome is unknown.
-func (store Store) Step(s StoreState, op history.Op) (next StoreState, ok bool) {
-	next, _, ok = store.run(s, op)
+func (m Store) Step(s StoreState, op history.Op) (next StoreState, ok bool) {
+	next, _, ok = m.run(s, op)
 	return next, ok
 }
 
 // Why returns the reason that Step refused op. It reports the first micro-operation that contradicts the
 // state.
-func (store Store) Why(s StoreState, op history.Op) string {
-	before, offending, _ := store.run(s, op)
+func (m Store) Why(s StoreState, op history.Op) string {
+	before, offending, _ := m.run(s, op)
 	held := before.get(offending.Key)
 	if offending.F == history.Read {
 		return fmt.Sprintf("it read %s from %s but that held %s", offending.Value, offending.Key, held)
@@ -97,37 +103,25 @@ func (store Store) Why(s StoreState, op history.Op) string {
 		offending.Value, offending.Key, held)
 }
 
-// micros returns the micro-operations of the transaction op: its reads, writes and appends, in order.
-func (store Store) micros(op *history.Op) []history.Micro {
-	if op.In.F != history.Txn {
-		panic(unsupportedFunc("store", op.In))
-	}
-	done := op.Done()
-	if read, ok := store.decoded[done]; ok {
-		return read
-	}
-	return slices.Collect(done.Micros())
-}
-
 // run applies the transaction op to s. If op's result is impossible, run returns false, along with the
 // micro-operation at fault and the state just before that micro-operation.
-func (store Store) run(s StoreState, op history.Op) (next StoreState, offending history.Micro, ok bool) {
+func (m Store) run(s StoreState, op history.Op) (next StoreState, offending history.Micro, ok bool) {
 	next = s
-	for _, part := range store.micros(&op) {
+	for _, part := range m.cache.Micros(&op) {
 		held := next.get(part.Key)
 		switch {
 		case part.F == history.Write:
 			next = next.put(part.Key, part.Value)
 		case part.F == history.Read:
 			empty := held == history.Absent && part.Value == history.List()
-			if isAcked(op) && part.Value != held && !empty {
+			if inspect.IsAcked(op) && part.Value != held && !empty {
 				return next, part, false
 			}
 		case held == history.Absent:
 			next = next.put(part.Key, history.List(part.Value))
 		case held.IsList():
 			next = next.put(part.Key, appendToList(held, part.Value))
-		case isAcked(op):
+		case inspect.IsAcked(op):
 			return next, part, false
 		default:
 			return s, history.Micro{}, true
@@ -137,9 +131,9 @@ func (store Store) run(s StoreState, op history.Op) (next StoreState, offending 
 }
 
 // Parts returns the keys that op reads or updates.
-func (store Store) Parts(op history.Op) []string {
+func (m Store) Parts(op history.Op) []string {
 	var names []string
-	for _, part := range store.micros(&op) {
+	for _, part := range m.cache.Micros(&op) {
 		names = append(names, part.Key)
 	}
 	return names
@@ -155,3 +149,21 @@ func (Store) kind(op *history.Op) model.Kind {
 	}
 	return model.Finds
 }
+
+// Decide implements [model.Decider]. It checks strict serializability by looking for cycles of dependencies. It reports
+// violations only among keys that hold lists, and declares a history legal only if all keys hold lists, or all keys
+// hold plain values.
+func (m Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
+	return m.DecideContext(context.Background(), ops)
+}
+
+// DecideContext is like Decide, but gives up and returns false if ctx ends first.
+func (Store) DecideContext(ctx context.Context, ops []history.Op) (d model.Decision, applies bool) {
+	return store.Decide(ctx, ops)
+}
+
+// Order returns a linearization of a history that Decide has found legal.
+func (m Store) Order(ops []history.Op) []int { return m.OrderContext(context.Background(), ops) }
+
+// OrderContext is like Order, but returns nil if ctx ends first.
+func (Store) OrderContext(ctx context.Context, ops []history.Op) []int { return store.Order(ctx, ops) }

@@ -2,10 +2,10 @@ package models
 
 import (
 	"context"
-	"maps"
-	"slices"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/register"
+	"senkei/checker/models/internal/store"
 	"senkei/history"
 )
 
@@ -23,93 +23,9 @@ var (
 	_ model.Explainer[history.Value] = storeKey{}
 )
 
-// Divide splits the history by key, so that each key can be checked as a register of its own.
-//
-// The result leaves out keys that do not behave as registers, such as keys that hold lists. It also leaves out the
-// key "". That is safe, because checking single keys is only a quick way to find violations. The check of the whole
-// history still covers every key.
-func (Store) Divide(ops []history.Op) []model.Part {
-	parts, skip := map[string][]history.Op{}, map[string]bool{}
-	for _, op := range ops {
-		done := byKey(op.Out.Value)
-		for key, asked := range byKey(op.In.Value) {
-			part := op
-			part.In.Value = history.Transaction(asked...)
-			if isAcked(op) {
-				part.Out.Value = history.Transaction(done[key]...)
-			}
-			parts[key] = append(parts[key], part)
-			skip[key] = skip[key] || isComplex(part)
-		}
-	}
-	var list []model.Part
-	for _, key := range slices.Sorted(maps.Keys(parts)) {
-		if !skip[key] && key != "" {
-			list = append(list, model.Part{Name: key, Cell: storeKey{}, Ops: parts[key]})
-		}
-	}
-	return list
-}
-
-// byKey groups a transaction's micro-operations by key.
-func byKey(transaction history.Value) map[string][]history.Micro {
-	keys := map[string][]history.Micro{}
-	for m := range transaction.Micros() {
-		keys[m.Key] = append(keys[m.Key], m)
-	}
-	return keys
-}
-
-// isComplex reports whether op, a transaction on one key, cannot be reduced to a single register operation.
-// That is the case if op uses lists, or contradicts itself, for example by writing 1 and then reading 2.
-func isComplex(op history.Op) bool {
-	held, known := history.Absent, false
-	for m := range op.Done().Micros() {
-		usesList := m.F == history.Append || m.Value.IsList()
-		hasResult := isAcked(op) && m.F == history.Read
-		contradicts := hasResult && known && m.Value != held
-		if usesList || contradicts {
-			return true
-		}
-		if m.F == history.Write || isAcked(op) {
-			held, known = m.Value, true
-		}
-	}
-	return false
-}
-
-// register converts op to the equivalent operation on a Register.
-func (storeKey) register(op history.Op) history.Op {
-	var found, stored history.Value
-	reads, writes, key := false, false, ""
-	for m := range op.Done().Micros() {
-		key = m.Key
-		switch {
-		case m.F == history.Write:
-			stored, writes = m.Value, true
-		case !writes && isAcked(op):
-			found, reads = m.Value, true
-		}
-	}
-	switch {
-	case reads && writes:
-		op.In = history.Input{F: history.CAS, Key: key, Expect: found, Value: stored}
-		op.Out = history.Output{Swapped: true}
-	case writes:
-		op.In, op.Out = history.Input{F: history.Write, Key: key, Value: stored}, history.Output{}
-	default:
-		op.In, op.Out = history.Input{F: history.Read, Key: key}, history.Output{Value: found}
-	}
-	return op
-}
-
-func (k storeKey) registers(ops []history.Op) []history.Op {
-	list := make([]history.Op, len(ops))
-	for i, op := range ops {
-		list[i] = k.register(op)
-	}
-	return list
-}
+// Divide splits the history by key, so that each key can be checked as a register of its own. It leaves out keys that
+// do not behave as registers, such as keys that hold lists.
+func (Store) Divide(ops []history.Op) []model.Part { return store.Divide(ops, storeKey{}) }
 
 func (storeKey) ID() string   { return "store-key" }
 func (storeKey) Name() string { return "key of a store" }
@@ -121,30 +37,32 @@ func (k storeKey) Hints() model.Hints[history.Value] {
 func (storeKey) Init() history.Value { return history.Absent }
 
 // Step applies op to a key that holds s.
-func (k storeKey) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
-	return Register{}.Step(s, k.register(op))
+func (storeKey) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
+	return Register{}.Step(s, store.ToRegisterOp(op))
 }
 
 // Why returns the reason that Step refused op. It contrasts op's result with the key's actual value.
-func (k storeKey) Why(s history.Value, op history.Op) string {
-	return Register{}.Why(s, k.register(op))
+func (storeKey) Why(s history.Value, op history.Op) string {
+	return Register{}.Why(s, store.ToRegisterOp(op))
 }
 
 // Access classifies op's effect on the key.
-func (k storeKey) Access(op *history.Op) model.Access[history.Value] {
-	as := k.register(*op)
+func (storeKey) Access(op *history.Op) model.Access[history.Value] {
+	as := store.ToRegisterOp(*op)
 	return Register{}.Access(&as)
 }
 
 // removable marks the transactions that can be dropped from the key's history without creating a violation.
-// It converts them to register operations, and defers to Register.removable.
-func (k storeKey) removable(ops []history.Op) []bool { return Register{}.removable(k.registers(ops)) }
+// It converts them to register operations, and defers to register.MarkRemovable.
+func (storeKey) removable(ops []history.Op) []bool {
+	return register.MarkRemovable(store.ToRegisterOps(ops))
+}
 
 // closure implements model.Hints.Closure. The returned function takes a subset of ops, and adds the writes that the
-// subset's reads may have seen. Register.closure does the work, after the transactions have been converted to
+// subset's reads may have seen. register.Closure does the work, after the transactions have been converted to
 // register operations.
-func (k storeKey) closure(ops []history.Op) func(part []int, most int) []int {
-	return Register{}.closure(k.registers(ops))
+func (storeKey) closure(ops []history.Op) func(part []int, most int) []int {
+	return register.Closure(store.ToRegisterOps(ops))
 }
 
 // Explain delegates to Store.Explain.

@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/dict"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/queue"
 	"senkei/history"
 )
 
@@ -29,7 +32,7 @@ var (
 
 // UnorderedQueueState holds the count of each element.
 type UnorderedQueueState struct {
-	counts  dict
+	counts  dict.Map
 	size    int64 // the sum of the counts
 	missing int64 // how many elements may have been taken by indeterminate dequeues
 	drains  drainProgress
@@ -39,7 +42,7 @@ type UnorderedQueueState struct {
 // adds a remark such as "of which 1 may be gone".
 func (s UnorderedQueueState) String() string {
 	var items []history.Value
-	for _, v := range s.counts.keys() {
+	for _, v := range s.counts.Keys() {
 		for range s.count(v) {
 			items = append(items, v)
 		}
@@ -51,11 +54,11 @@ func (s UnorderedQueueState) String() string {
 	return text
 }
 
-func (s UnorderedQueueState) count(v history.Value) int64 { return s.counts.count(v) }
+func (s UnorderedQueueState) count(v history.Value) int64 { return s.counts.Count(v) }
 
 // add changes the count of v by n.
 func (s UnorderedQueueState) add(v history.Value, n int64) UnorderedQueueState {
-	s.counts, s.size = s.counts.plus(v, n), s.size+n
+	s.counts, s.size = s.counts.Add(v, n), s.size+n
 	return s
 }
 
@@ -69,11 +72,11 @@ func (UnorderedQueue) Admit(in history.Input) error {
 
 func (q UnorderedQueue) Hints() model.Hints[UnorderedQueueState] {
 	return model.Hints[UnorderedQueueState]{
-		StateBytes: func(s UnorderedQueueState) int { return s.counts.bytes() + s.drains.bytes() },
+		StateBytes: func(s UnorderedQueueState) int { return s.counts.Bytes() + s.drains.bytes() },
 		// A dequeue that finds the queue empty can change this model's state, because Step then writes off the
 		// remaining elements as taken by dequeues of unknown outcome. It is safe to drop all the same. Step can
 		// write those elements off later, when another operation needs them to be gone.
-		Removable: markIf(isEmptyRemoval),
+		Removable: inspect.MarkIf(isEmptyRemoval),
 	}
 }
 
@@ -89,7 +92,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 		switch {
 		case !inOrder:
 			return s, false
-		case !isAcked(op):
+		case !inspect.IsAcked(op):
 			s.missing++
 			return s, true
 		case op.Out.Value == history.Absent:
@@ -100,7 +103,7 @@ func (UnorderedQueue) Step(s UnorderedQueueState, op history.Op) (next Unordered
 			return s.add(op.Out.Value, -1), true
 		}
 	case history.Drain:
-		if !isAcked(op) {
+		if !inspect.IsAcked(op) {
 			return UnorderedQueueState{missing: s.missing, drains: s.drains}, true
 		}
 		return s.drain(op.Out.Value)
@@ -128,7 +131,7 @@ func (s UnorderedQueueState) drain(list history.Value) (next UnorderedQueueState
 		rest = rest.add(v, -1)
 	}
 	next, ok = rest.observeEmpty()
-	if !ok || !isListOrAbsent(list) {
+	if !ok || !inspect.IsListOrAbsent(list) {
 		return s, false
 	}
 	return next, true
@@ -145,78 +148,10 @@ func (UnorderedQueue) Why(s UnorderedQueueState, op history.Op) string {
 	return fmt.Sprintf("it returned %s but the queue held %s", op.Out.Value, s)
 }
 
-// Decide checks a history without a search. It takes O(n log n) time if no element was enqueued twice.
-//
-// An element is certainly in the queue from the end of its enqueue to the start of its dequeue. Decide checks that
-// no dequeue or drain overlooked such elements. Here the first dequeue is illegal, because the queue holds 1 or 2
-// the whole time:
-//
-//	enqueue 1           |--|
-//	dequeue = nothing         |----------------|
-//	enqueue 2                   |--|
-//	dequeue = 1                       |--|
-//	dequeue = 2                                   |--|
-//
-// A violation comes with a subset of ops as proof. The subset omits only operations whose absence cannot make a
-// legal history look illegal:
-//
-//   - A dequeue or drain that found the queue empty, because it changed nothing.
-//   - All operations on one element, because the other elements do not depend on it.
-//   - A dequeue of unknown outcome that is not needed to explain why an element is gone. That is so if every
-//     element in the proof was returned, or if the dequeue began after the proof's successful dequeues ended.
+// Decide implements [model.Decider]. It takes O(n log n) time if no element was enqueued twice.
 func (UnorderedQueue) Decide(ops []history.Op) (model.Decision, bool) {
-	if d, applies := decideGradual(ops, decideUnordered); applies {
-		return d, true
-	}
-	return decideDequeues(ops, func(ops []history.Op) (model.Decision, bool) {
-		return decideDuplicates(ops, queueGuesses, decideUnordered)
-	})
+	return queue.DecideUnordered(ops)
 }
 
-// decideUnordered decides the history of an unordered queue whose elements are distinct. Order does not matter, so
-// elements interact through only two kinds of operation:
-//
-//   - A dequeue that found nothing is legal if the queue can be empty at some point while it runs.
-//   - A drain is legal if the queue can hold just the drained elements at some point; see scheduleDrains.
-//
-// Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring", OOPSLA 2025, reach the same
-// O(n log n) time bound in another way.
-func decideUnordered(ops []history.Op) (model.Decision, bool) { return decideQueue(ops, false) }
-
-// Order returns a linearization in which each element stays in the queue as briefly as possible. That leaves
-// the most room for dequeues that found nothing.
-//
-// An indeterminate dequeue is included only if it is assumed to have taken an element.
-func (UnorderedQueue) Order(ops []history.Op) []int {
-	if order := orderGradual(ops, orderUnordered); order != nil {
-		return order
-	}
-	return orderDequeues(ops, func(ops []history.Op) []int {
-		return orderUnordered(renameByFirstLegalGuess(ops, queueGuesses, decideUnordered))
-	})
-}
-
-// orderUnordered returns a linearization of a legal history of an unordered queue. It returns nil if decideUnordered
-// does not apply.
-func orderUnordered(ops []history.Op) []int {
-	ops, q, ok := legalQueueHistory(ops, false)
-	if !ok {
-		return nil
-	}
-	elements, _ := q.scheduleDrains(ops)
-	moments := q.emptyMoments(ops, elements)
-	for _, e := range elements {
-		in, out := q.fineTime(e.entered, 0), q.fineTime(e.taken, e.substep)
-		// Keep the element in the queue as briefly as possible. If its enqueue and its dequeue overlap, it need
-		// not stay at all, so put the two back to back, as soon as both have begun.
-		if out < in {
-			out = max(q.fineTime(ops[e.enqueue].Invoke, 0), out)
-			in = out
-		}
-		moments = append(moments, moment{at: in, kind: enqueueMoment, op: e.enqueue})
-		if taker := e.taker(); taker != noIndex && e.substep == 0 { // drains are already in moments
-			moments = append(moments, moment{at: out, kind: dequeueMoment, op: taker})
-		}
-	}
-	return sortMoments(moments)
-}
+// Order returns a linearization of a history that Decide has found legal.
+func (UnorderedQueue) Order(ops []history.Op) []int { return queue.OrderUnordered(ops) }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/kv"
+	"senkei/checker/models/internal/versioned"
 	"senkei/history"
 )
 
@@ -50,17 +53,7 @@ func (VersionedRegister) Admit(in history.Input) error {
 // observed. Dropping a write is safe with revisions too. It only leaves a gap in the revisions, and this model
 // allows gaps.
 func (r VersionedRegister) Hints() model.Hints[VersionedState] {
-	return model.Hints[VersionedState]{Kind: r.kind, Prune: KV{}.prune, Removable: r.removable}
-}
-
-// removable is like KV.removable, but never marks a delete. A delete of an absent key may return any revision,
-// so one delete can be what makes the next one legal.
-func (VersionedRegister) removable(ops []history.Op) []bool {
-	marked := KV{}.removable(ops)
-	for i := range ops {
-		marked[i] = marked[i] && ops[i].In.F != history.Delete
-	}
-	return marked
+	return model.Hints[VersionedState]{Kind: r.kind, Prune: kv.Prune, Removable: versioned.MarkRemovable}
 }
 
 // Init returns a register that has no value and is at revision 0.
@@ -71,7 +64,7 @@ func (VersionedRegister) Step(s VersionedState, op history.Op) (next VersionedSt
 	switch {
 	case !ok:
 		return s, false
-	case isReadOnly(&op):
+	case inspect.IsReadOnly(&op):
 		return s.observe(op)
 	case op.In.F == history.CAS && s.Value != op.In.Expect:
 		return s, true // an indeterminate compare-and-set that did not match
@@ -87,7 +80,7 @@ func (VersionedRegister) Step(s VersionedState, op history.Op) (next VersionedSt
 func (s VersionedState) observe(op history.Op) (next VersionedState, ok bool) {
 	r := op.Out.Revision
 	switch {
-	case !isAcked(op) || r == 0 || s.Value == history.Absent:
+	case !inspect.IsAcked(op) || r == 0 || s.Value == history.Absent:
 		return s, true
 	case s.Exact:
 		return s, r == s.Revision
@@ -102,7 +95,7 @@ func (s VersionedState) observe(op history.Op) (next VersionedState, ok bool) {
 // If op returned no revision, the new state holds only a lower bound: the old revision plus 1.
 func (s VersionedState) change(value history.Value, op history.Op) (next VersionedState, ok bool) {
 	r := op.Out.Revision
-	if !isAcked(op) || r == 0 {
+	if !inspect.IsAcked(op) || r == 0 {
 		return VersionedState{Value: value, Revision: s.Revision + 1}, true
 	}
 	return VersionedState{Value: value, Revision: r, Exact: true}, r > s.Revision
@@ -123,8 +116,17 @@ func (VersionedRegister) Why(s VersionedState, op history.Op) string {
 // add to that knowledge. For example, a read that returns revision 7 turns "revision 5 or higher" into "revision
 // 7". So kind vouches only for reads and refused compare-and-sets that returned no revision.
 func (VersionedRegister) kind(op *history.Op) model.Kind {
-	if isReadOnly(op) && op.Out.Revision == 0 {
+	if inspect.IsReadOnly(op) && op.Out.Revision == 0 {
 		return model.Finds
 	}
 	return model.Transforms
 }
+
+// Decide implements [model.Decider]. It takes O(n log n) time, and requires that there are no deletes and that the
+// results carry their revisions.
+func (VersionedRegister) Decide(ops []history.Op) (model.Decision, bool) {
+	return versioned.Decide(ops)
+}
+
+// Order returns a linearization of a history that Decide has found legal.
+func (VersionedRegister) Order(ops []history.Op) []int { return versioned.Order(ops) }

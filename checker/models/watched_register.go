@@ -8,6 +8,8 @@ import (
 	"strconv"
 
 	"senkei/checker/model"
+	"senkei/checker/models/internal/inspect"
+	"senkei/checker/models/internal/versioned"
 	"senkei/history"
 )
 
@@ -40,8 +42,8 @@ func (s WatchedState) all() []boundedVersion {
 	var all []boundedVersion
 	for item := range s.versions.Elements() {
 		parts := slices.Collect(item.Elements())
-		least, _ := parseInt(parts[1], math.MaxInt64)
-		most, _ := parseInt(parts[2], math.MaxInt64)
+		least, _ := inspect.ParseInt(parts[1], math.MaxInt64)
+		most, _ := inspect.ParseInt(parts[2], math.MaxInt64)
 		all = append(all, boundedVersion{parts[0], least, most})
 	}
 	return all
@@ -70,17 +72,17 @@ func (WatchedRegister) Name() string { return "watched register" }
 // Admit accepts read, write, cas and watch. The argument of a watch is the revision to start after, and must
 // be a non-negative integer.
 func (WatchedRegister) Admit(in history.Input) error {
-	if after, ok := parseInt(in.Value, math.MaxInt64); in.F == history.Watch && (!ok || after < 0) {
+	if after, ok := inspect.ParseInt(in.Value, math.MaxInt64); in.F == history.Watch && (!ok || after < 0) {
 		return errors.New("a watch begins after a revision, a whole number that is not negative")
 	}
 	return admitOnly(in, history.Read, history.Write, history.CAS, history.Watch)
 }
 
-func (r WatchedRegister) Hints() model.Hints[WatchedState] {
+func (WatchedRegister) Hints() model.Hints[WatchedState] {
 	return model.Hints[WatchedState]{
 		StateBytes: func(s WatchedState) int { return len(s.versions) },
-		Prune:      r.prune,
-		Removable:  r.removable,
+		Prune:      versioned.PruneWatched,
+		Removable:  versioned.MarkRemovableWatched,
 	}
 }
 
@@ -95,13 +97,13 @@ func (r WatchedRegister) Step(s WatchedState, op history.Op) (next WatchedState,
 	revision := int64(op.Out.Revision)
 	switch {
 	case op.In.F == history.Watch:
-		if !isAcked(op) {
+		if !inspect.IsAcked(op) {
 			return s, true
 		}
 		return applyWatch(s, all, op)
-	case isReadOnly(&op):
+	case inspect.IsReadOnly(&op):
 		_, ok := Register{}.Step(now.value, op)
-		hasRevision := isAcked(op) && revision != 0
+		hasRevision := inspect.IsAcked(op) && revision != 0
 		if !ok || !hasRevision || len(all) == 0 {
 			return s, ok
 		}
@@ -115,7 +117,7 @@ func (r WatchedRegister) Step(s WatchedState, op history.Op) (next WatchedState,
 		return s, false
 	case op.In.F == history.CAS && now.value != op.In.Expect:
 		return s, true // an indeterminate compare-and-set that did not match
-	case !isAcked(op) || revision == 0:
+	case !inspect.IsAcked(op) || revision == 0:
 		return narrowRevisions(append(all, boundedVersion{value, 1, math.MaxInt64}))
 	default:
 		return narrowRevisions(append(all, boundedVersion{value, revision, revision}))
@@ -127,7 +129,7 @@ func (r WatchedRegister) Step(s WatchedState, op history.Op) (next WatchedState,
 //
 // The parameter "all" must be the result of s.all(), and is modified.
 func applyWatch(s WatchedState, all []boundedVersion, op history.Op) (next WatchedState, ok bool) {
-	after, _ := parseInt(op.In.Value, math.MaxInt64)
+	after, _ := inspect.ParseInt(op.In.Value, math.MaxInt64)
 	events := slices.Collect(op.Out.Value.Versions())
 	older := len(all) - len(events)
 	if older < 0 {
@@ -198,51 +200,10 @@ func formatEvents(v history.Value) string {
 	return formatElements("[", items, "]")
 }
 
-// Decide works like VersionedRegister.Decide. It treats a watch as a read of the last version that the watch returned.
-// The proof of a violation is always the whole of ops.
+// Decide implements [model.Decider]. It takes O(n log n) time, and requires that the results carry their revisions.
 func (WatchedRegister) Decide(ops []history.Op) (model.Decision, bool) {
-	r, violation, applies := newRevisions(ops)
-	if applies && violation == nil {
-		violation, applies = r.assignCreators()
-	}
-	if !applies {
-		return model.Decision{}, false
-	}
-	if violation != nil {
-		return model.Decision{Why: violation.Why, Suspects: violation.Suspects}, true
-	}
-	if _, _, found := findInversionWithEnds(r.ranked, r.ends); found {
-		return model.Decision{
-			Why: "an old revision was returned, or given to a change, although a newer one was known",
-		}, true
-	}
-	return model.Decision{Legal: true}, true
+	return versioned.DecideWatched(ops)
 }
 
-// Order returns the operations in revision order.
-func (WatchedRegister) Order(ops []history.Op) []int { return VersionedRegister{}.Order(ops) }
-
-// prune drops the operations of unknown outcome that no result depends on (see model.Hints.Prune). A watch changes
-// nothing, so it can always go. An update can go if nobody saw the written value, that is, if the value appears
-// neither in a result nor as the expected value of a compare-and-set.
-func (WatchedRegister) prune(ops []history.Op) []history.Op {
-	seen := map[history.Value]bool{}
-	for _, op := range ops {
-		seen[op.In.Expect] = true
-		seen[op.Out.Value] = true
-		if op.In.F == history.Watch {
-			for e := range op.Out.Value.Versions() {
-				seen[e.Value] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		return op.Outcome == history.Unknown && (op.In.F == history.Watch || !seen[op.In.Value])
-	})
-}
-
-// removable marks the operations that can be dropped from a history without creating a violation (see
-// model.Hints.Removable). These are the watches, reads and refused compare-and-sets, which change nothing.
-func (WatchedRegister) removable(ops []history.Op) []bool {
-	return markIf(func(op *history.Op) bool { return op.In.F == history.Watch || isReadOnly(op) })(ops)
-}
+// Order returns a linearization of a history that Decide has found legal.
+func (WatchedRegister) Order(ops []history.Op) []int { return versioned.Order(ops) }

@@ -1,0 +1,2 @@
+// Package uniqueid explains the violations of a generator of unique IDs.
+package uniqueid
