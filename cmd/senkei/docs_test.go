@@ -81,7 +81,8 @@ func TestDocsCountsAreCurrent(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	for path, text := range readDocs(t) {
-		if path == "node/bugs/catalogue.md" || strings.HasPrefix(path, "docs/course/") {
+		hasOwnCounts := strings.HasPrefix(path, "docs/course/") || strings.HasPrefix(path, "examples/")
+		if path == "node/bugs/catalogue.md" || hasOwnCounts {
 			continue // written by the catalogue, which counts itself; and pages with counts of their own examples
 		}
 		for _, found := range countedWords.FindAllStringSubmatch(text, -1) {

@@ -216,7 +216,7 @@ func TestInterruptedCommandsPrintASummary(t *testing.T) {
 		{"bugs", "find"},
 		{"campaign", "run", dir + "/c.yaml", "--results", dir + "/out"},
 		{"faults", "try", "--runtime", "sim"},
-		{"matrix", "--runtimes", "sim", "--results", dir},
+		{"matrix", "--runtime", "sim", "--results", dir},
 	} {
 		var out, errs bytes.Buffer
 		require.Equal(t, cli.ExitUnknown, execute(interrupted, args, &out, &errs), "%v: %s", args, errs.String())
