@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"senkei/internal/base/textfile"
 )
 
 // LineError describes an invalid line of a history file and how to fix it.
@@ -48,7 +50,7 @@ func ReadFile(path string) (History, error) {
 	if info, err := f.Stat(); err == nil {
 		o.SizeBytes = info.Size()
 	}
-	h, err := o.Decode(f)
+	h, err := o.Decode(textfile.NewReader(f))
 	var lineErr *LineError
 	if errors.As(err, &lineErr) {
 		lineErr.Path = path
@@ -65,9 +67,10 @@ func ReadFile(path string) (History, error) {
 // Assembler.Add, and an invalid one gives a *LineError. Blank lines are skipped, and unknown fields
 // go to Assembler.Inspect. An event may be up to 16 MiB long. A final event that is truncated, as by
 // a crash or a full disk, is dropped and reported in History.Notes.
-func Decode(r io.Reader) (History, error) { return Options{}.Decode(r) }
+func Decode(r io.Reader) (History, error) { return Options{}.Decode(textfile.NewReader(r)) }
 
 // Decode reads a JSON history like the package-level [Decode] function, but applies the options in o.
+// The input must be UTF-8 without a byte-order mark.
 func (o Options) Decode(r io.Reader) (History, error) {
 	a := NewAssembler(o)
 	if err := decodeAll(r, a); err != nil {

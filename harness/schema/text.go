@@ -2,18 +2,17 @@ package schema
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"senkei/internal/base/textfile"
 	"senkei/internal/base/yamlread"
 )
 
@@ -52,50 +51,28 @@ func decode(text []byte, into any) error {
 	return nil
 }
 
-// Text converts the content of a YAML file to plain UTF-8. It accepts UTF-8 with or without a byte-order mark. It also
-// accepts UTF-16 with a byte-order mark, which some Windows editors write. It returns an error for any other encoding,
-// and for a file without content.
+// Text returns the content of a YAML file as UTF-8, with a newline after each line. It returns an error for a file that
+// is not text or has no content.
 func Text(file []byte) ([]byte, error) {
-	text := bytes.TrimPrefix(file, []byte("\ufeff"))
-	for mark, order := range map[string]binary.ByteOrder{"\xff\xfe": binary.LittleEndian,
-		"\xfe\xff": binary.BigEndian} {
-		if wide, ok := bytes.CutPrefix(file, []byte(mark)); ok {
-			text = decodeUTF16(wide, order)
-		}
-	}
-	text = normalize(text)
-	switch {
-	case !utf8.Valid(text):
+	text := []byte(plainNewlines.Replace(string(textfile.Decode(file))))
+	if !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0 {
 		return nil, errors.New("it is not text in UTF-8: save it as UTF-8")
-	case !hasContent(text):
+	}
+	if !hasContent(text) {
 		return nil, errors.New("it is empty")
+	}
+	if at := misplacedNoBreakSpace.FindIndex(text); at != nil {
+		line := 1 + bytes.Count(text[:at[0]], []byte("\n"))
+		return nil, fmt.Errorf("line %d has a no-break space where YAML needs a plain one", line)
 	}
 	return text, nil
 }
 
-// structuralSpace matches a no-break space in a place where YAML's syntax needs a normal space, such as in
-// indentation or after a colon. Text that was copied from a web page often has no-break spaces in such
-// places. Elsewhere, a no-break space is part of a value, and does not match.
-var structuralSpace = regexp.MustCompile(`(?m)(^[ -]*|[:,{\[] *)[\x{a0}\x{2007}\x{202f}][ \x{a0}\x{2007}\x{202f}-]*|[ \x{a0}\x{2007}\x{202f}]+([#}\]]|$)`)
+var plainNewlines = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-var (
-	plainSpaces   = strings.NewReplacer("\u00a0", " ", "\u2007", " ", "\u202f", " ")
-	plainNewlines = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-)
-
-// normalize replaces Windows and old Mac line endings with "\n". It also replaces no-break spaces with normal
-// spaces in the places where YAML's syntax needs a normal space (see structuralSpace).
-func normalize(text []byte) []byte {
-	return []byte(structuralSpace.ReplaceAllStringFunc(plainNewlines.Replace(string(text)), plainSpaces.Replace))
-}
-
-func decodeUTF16(wide []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, len(wide)/2)
-	for i := range units {
-		units[i] = order.Uint16(wide[2*i:])
-	}
-	return []byte(string(utf16.Decode(units)))
-}
+// misplacedNoBreakSpace matches a no-break space in the indentation of a line, or after its key. Text from a web page
+// often has them, and the parser's errors would not show what is wrong.
+var misplacedNoBreakSpace = regexp.MustCompile(`(?m)^[ -]*(\{?[\w-]+: *)?\x{a0}`)
 
 // hasContent reports whether text holds anything but blank lines, comments and document markers.
 func hasContent(text []byte) bool {

@@ -8,8 +8,8 @@ import (
 
 func TestTextAcceptsEditorEncodings(t *testing.T) {
 	for name, file := range map[string]string{
-		"old Mac": "a: é\r", "no-break space": "a:\u00a0é\n",
-		"plain": "a: é\n", "marked": "\ufeffa: é\n", "UTF-16": "\xff\xfea\x00:\x00 \x00\xe9\x00\n\x00", "the other UTF-16": "\xfe\xff\x00a\x00:\x00 \x00\xe9\x00\n",
+		"old Mac": "a: é\r",
+		"plain":   "a: é\n", "marked": "\ufeffa: é\n", "UTF-16": "\xff\xfea\x00:\x00 \x00\xe9\x00\n\x00", "the other UTF-16": "\xfe\xff\x00a\x00:\x00 \x00\xe9\x00\n",
 	} {
 		text, err := Text([]byte(file))
 		require.NoError(t, err, name)
@@ -17,14 +17,16 @@ func TestTextAcceptsEditorEncodings(t *testing.T) {
 	}
 	for file, want := range map[string]string{
 		"": "it is empty", "\ufeff": "it is empty", "# nothing yet\n\n---\n": "it is empty", "a: \xe9\n": "save it as UTF-8",
+		"a\x00:\x00": "save it as UTF-8", "a:\u00a0b": "line 1 has a no-break space", "a:\r\u00a0 - b": "line 2 has a no-break space",
 	} {
 		_, err := Text([]byte(file))
 		require.ErrorContains(t, err, want, "%q", file)
 	}
 }
 
-func TestNoBreakSpacesIndentButStayInsideValues(t *testing.T) {
-	text, err := Text([]byte("# note\ra:\r\u00a0\u00a0-\u00a0b\u00a0c\u00a0# note\r"))
+func TestNoBreakSpacesStayInsideValues(t *testing.T) {
+	const file = "a:\n  - b\u00a0c\n  - \"d,\u00a0e\" # f:\u00a0g\n"
+	text, err := Text([]byte(file))
 	require.NoError(t, err)
-	require.Equal(t, "# note\na:\n  - b\u00a0c # note\n", string(text))
+	require.Equal(t, file, string(text))
 }

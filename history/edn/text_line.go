@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
 )
 
@@ -21,8 +22,6 @@ type textEvent struct {
 }
 
 var (
-	// ansiEscapePattern matches ANSI escape sequences, such as colours.
-	ansiEscapePattern = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
 	// logTime matches the time of a log line.
 	logTime = regexp.MustCompile(`\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z\b|\{GMT\})?`)
 	// processPattern matches a process number or name.
@@ -31,10 +30,7 @@ var (
 
 // parseLine parses one line of Jepsen's text format. "found" is false if the line holds no event.
 func parseLine(line string) (e textEvent, found bool, err error) {
-	if strings.Contains(line, "\x1b") {
-		line = ansiEscapePattern.ReplaceAllString(line, "")
-	}
-	line = strings.TrimSpace(strings.ReplaceAll(line, "\u00a0", " ")) // non-breaking spaces, as from a web page
+	line = strings.TrimSpace(strings.ReplaceAll(logline.Plain(line), "\u00a0", " ")) // non-breaking spaces, as from a web page
 	before, kind, rest := cutKind(line)
 	if kind == "" {
 		line = spreadsheetToTabs(line)

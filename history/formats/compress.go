@@ -34,7 +34,7 @@ func Weight(path string) int64 {
 	if magic, _ := in.Peek(4); detectCompression(magic) != "" {
 		return 16 * info.Size()
 	}
-	head, _ := normalizeText(in).Peek(headBytes) // any error is reported when the file is read
+	head, _ := newTextReader(in).Peek(headBytes) // any error is reported when the file is read
 	if f, err := All().detect(strings.TrimLeft(string(head), " \t\r\n")); err == nil && f.Columned {
 		return 4 * info.Size()
 	}

@@ -23,6 +23,10 @@ const headBytes = 64 << 10
 // Only the beginning of the file is examined. If the file switches to another format later, the reader of the
 // detected format must report that.
 func (t Table) detect(head string) (Format, error) {
+	if strings.Contains(head[:min(len(head), 2)], "\x00") {
+		return Format{}, history.NewLineError(0,
+			"the file is binary, or UTF-16 without a byte-order mark; save it as UTF-8")
+	}
 	if dbcopText.MatchString(head) {
 		return Format{}, history.NewLineError(0,
 			"this is dbcop's text format, which Senkei does not read; write the sessions in dbcop's JSON")
@@ -30,6 +34,9 @@ func (t Table) detect(head string) (Format, error) {
 	if pythonDictPattern.MatchString(head) {
 		return Format{}, history.NewLineError(1,
 			"the file holds dictionaries as Python prints them; write them with json.dumps")
+	}
+	if curlyQuotePattern.MatchString(head) {
+		return Format{}, history.NewLineError(1, `the JSON has curly quotes; replace each “ and ” with "`)
 	}
 	if drawnTablePattern.MatchString(head) {
 		return Format{}, history.NewLineError(1, "the table is formatted for display; "+
@@ -49,10 +56,10 @@ func (t Table) detect(head string) (Format, error) {
 			return f, nil
 		}
 	}
-	for _, mark := range []string{"#", "//"} {
+	for _, mark := range []string{"#", "//", "```"} {
 		if strings.HasPrefix(head, mark) {
 			return Format{}, history.NewLineError(1,
-				"the file begins with a comment, which no format has; delete that, also at its end")
+				"the file begins with a comment or a code fence, which no format has; delete that, also at its end")
 		}
 	}
 	if strings.HasPrefix(head, "PK\x03\x04") {
@@ -70,6 +77,9 @@ func (t Table) detect(head string) (Format, error) {
 // dbcopText matches the start of a file in the text format of the dbcop checker: optional comment lines, and
 // then a transaction such as [x:=1 y==2].
 var dbcopText = regexp.MustCompile(`^(?://.*\n\s*)*\[\s*\w+\s*[:=]=`)
+
+// curlyQuotePattern matches a JSON object whose quotes a word processor has changed.
+var curlyQuotePattern = regexp.MustCompile(`^[\[\s]*\{\s*[“”„]`)
 
 // pythonDictPattern matches a dictionary in single quotes.
 var pythonDictPattern = regexp.MustCompile(`^[\[\s]*\{\s*'`)

@@ -97,13 +97,15 @@ func TestWindowsEncodings(t *testing.T) {
 		want, err := formats.All().Read(strings.NewReader(variants[0]), formats.Options{})
 		require.NoError(t, err)
 		for _, order := range []unicode.Endianness{unicode.LittleEndian, unicode.BigEndian} {
-			for _, mark := range []unicode.BOMPolicy{unicode.UseBOM, unicode.IgnoreBOM} {
-				text, err := unicode.UTF16(order, mark).NewEncoder().String(strings.ReplaceAll(variants[0], "\n", "\r\n"))
-				require.NoError(t, err)
-				got, err := formats.All().Read(strings.NewReader(text), formats.Options{})
-				require.NoError(t, err, name)
-				require.Equal(t, want.Ops, got.Ops, name)
-			}
+			text, err := unicode.UTF16(order, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(variants[0], "\n", "\r\n"))
+			require.NoError(t, err)
+			got, err := formats.All().Read(strings.NewReader(text), formats.Options{})
+			require.NoError(t, err, name)
+			require.Equal(t, want.Ops, got.Ops, name)
+
+			const markBytes = 2
+			_, err = formats.All().Read(strings.NewReader(text[markBytes:]), formats.Options{})
+			require.ErrorContains(t, err, "UTF-16 without a byte-order mark", name)
 		}
 	}
 }
@@ -204,11 +206,9 @@ func TestVariantSpellings(t *testing.T) {
 	want, err := formats.All().Read(strings.NewReader(plain), formats.Options{})
 	require.NoError(t, err)
 	for name, text := range map[string]string{
-		"curly quotes": strings.NewReplacer(`{"`, "{“", `"`, "”").Replace(plain),
-		"capitals":     strings.NewReplacer("invoke", "INVOKE", "ok", "Ok", "read", "READ").Replace(plain),
-		"keywords":     strings.NewReplacer("invoke", ":invoke", "ok", ":ok", "read", ":read").Replace(plain),
-		"a code block": "```json\n" + plain + "\n```\n",
-		"blanks":       strings.NewReplacer("invoke", " invoke ", "read", "read ").Replace(plain),
+		"capitals": strings.NewReplacer("invoke", "INVOKE", "ok", "Ok", "read", "READ").Replace(plain),
+		"keywords": strings.NewReplacer("invoke", ":invoke", "ok", ":ok", "read", ":read").Replace(plain),
+		"blanks":   strings.NewReplacer("invoke", " invoke ", "read", "read ").Replace(plain),
 	} {
 		h, err := formats.All().Read(strings.NewReader(text), formats.Options{})
 		require.NoError(t, err, name)
@@ -216,6 +216,17 @@ func TestVariantSpellings(t *testing.T) {
 	}
 	_, err = formats.All().Read(strings.NewReader(strings.ReplaceAll(plain, `"`, "'")), formats.Options{})
 	require.ErrorContains(t, err, "json.dumps")
+}
+
+func TestTheErrorForPastedTextNamesTheCause(t *testing.T) {
+	plain := texts["jsonl"][0]
+	for cause, text := range map[string]string{
+		"curly quotes": strings.NewReplacer(`{"`, "{“", `"`, "”").Replace(plain),
+		"code fence":   "```json\n" + plain + "\n```\n",
+	} {
+		_, err := formats.All().Read(strings.NewReader(text), formats.Options{})
+		require.ErrorContains(t, err, cause)
+	}
 }
 
 func TestEncodedEDNIsDetected(t *testing.T) {

@@ -265,7 +265,7 @@ func openText(r io.Reader, o Options) (*textStream, error) {
 	if o.Context != nil {
 		content = contextReader{o.Context, plain}
 	}
-	in.Reader = normalizeText(bufio.NewReaderSize(content, headBytes))
+	in.Reader = newTextReader(content)
 	head, err := in.Peek(headBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(err, plain.Close())

@@ -13,6 +13,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/history"
+	"senkei/internal/base/textfile"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
 	"senkei/internal/run/usage"
@@ -47,7 +48,7 @@ func (c NodeChoice) Nodes() ([]history.NodeID, error) {
 		if err != nil {
 			return nil, usage.Errorf("--nodes-file: %w", err)
 		}
-		listed = strings.Fields(strings.TrimPrefix(string(text), "\ufeff"))
+		listed = strings.Fields(string(textfile.Decode(text)))
 	}
 	var nodes []history.NodeID
 	for _, name := range slices.Concat(listed, c.Names) {

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"senkei/history"
+	"senkei/internal/base/textfile"
 	"senkei/machine"
 	"senkei/machine/internal/strictjson"
 )
@@ -94,7 +95,7 @@ func parseAnswer(answer []byte) ([]action, error) {
 
 // trimAnswer removes white space, and the byte order mark that some runtimes put before their output.
 func trimAnswer(answer []byte) []byte {
-	return bytes.TrimSpace(bytes.TrimPrefix(answer, []byte("\ufeff")))
+	return bytes.TrimSpace(textfile.Decode(answer))
 }
 
 func (a action) validate() error {

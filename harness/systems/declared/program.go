@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/internal/base/textfile"
 )
 
 // This file performs operations through a client program: an executable of the user that talks to the store on Senkei's
@@ -189,7 +190,7 @@ func (c *programClient) interpret(message []byte, in history.Input) (out history
 }
 
 func parseProgramResponse(message []byte) (programResponse, error) {
-	message = bytes.TrimPrefix(message, []byte("\ufeff")) // some languages begin their output with a byte order mark
+	message = textfile.Decode(message) // some languages begin their output with a byte order mark
 	t := programResponse{line: truncate(string(message))}
 	doc, ambiguity := parseBody(message)
 	if ambiguity != nil {

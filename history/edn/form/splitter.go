@@ -1,7 +1,6 @@
 package form
 
 import (
-	"bytes"
 	"errors"
 	"strings"
 )
@@ -22,12 +21,8 @@ type Splitter struct {
 	prefixed                     int  // number of upcoming forms that follow ^ or #_, and so are not events
 }
 
-// Begin detects whether a list encloses all events. It overwrites the list's opening bracket, and any byte order mark,
-// with spaces.
+// Begin detects whether a list encloses all events. It overwrites the list's opening bracket with a space.
 func (s *Splitter) Begin(text []byte) {
-	if bytes.HasPrefix(text, []byte("\ufeff")) {
-		copy(text, "   ")
-	}
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case ' ', '\t', '\r', '\n', ',':

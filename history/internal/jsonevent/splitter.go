@@ -28,11 +28,8 @@ type Splitter struct {
 func (s *Splitter) OnePerLine() bool { return s.lines }
 
 // Begin detects whether the file has one event per line, or an array of events. It overwrites the array's opening
-// bracket, and any byte order mark, with spaces.
+// bracket with a space.
 func (s *Splitter) Begin(text []byte) {
-	if bytes.HasPrefix(text, []byte("\ufeff")) {
-		copy(text, "   ")
-	}
 	whole := jsonscan.Scanner{Text: text}
 	first, err := whole.Peek()
 	if err == nil && first == '[' {

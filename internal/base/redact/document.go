@@ -13,13 +13,13 @@ import (
 
 // mayBeDocument reports whether text has brackets or several lines. A single line with a colon is more often a command.
 func mayBeDocument(text string) bool {
-	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
+	text = strings.TrimSpace(text)
 	return strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[") || strings.Contains(text, "\n")
 }
 
 // scanDocument returns the settings in text, or nil if that is neither YAML nor JSON.
 func scanDocument(text string) []Setting {
-	file, err := yamlread.Parse(strings.TrimPrefix(text, "\ufeff"), yamlread.Limits{})
+	file, err := yamlread.Parse(text, yamlread.Limits{})
 	if err != nil {
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"senkei/internal/base/textfile"
 )
 
 // This file finds the settings in a text whose syntax is not known, such as a URL, a request's body, a command or a
@@ -98,6 +100,8 @@ func scanWords(args []string) (found []Setting) {
 func isSettingName(word string) bool { return settingName.FindString(word) == word }
 
 func scan(text string, s syntax) []Setting {
+	text = string(textfile.Decode([]byte(text)))
+
 	found := slices.Concat(scanLines(text, s), scanIdioms(fileIdioms(), text))
 	if s == configSyntax {
 		found = append(found, scanTables(text)...)
@@ -135,7 +139,7 @@ func scanLines(text string, s syntax) (found []Setting) {
 	text = valueOnNextLine.ReplaceAllString(text, `": "`)
 	text = listOverLines.ReplaceAllStringFunc(text, joinList)
 	for line := range strings.Lines(text) {
-		line = strings.TrimPrefix(strings.Trim(line, " \t\r\n\ufeff"), "export ")
+		line = strings.TrimPrefix(strings.Trim(line, " \t\r\n"), "export ")
 		for _, at := range settingName.FindAllStringIndex(line, -1) {
 			name := line[at[0]:at[1]]
 			if classify(name) == harmlessName {

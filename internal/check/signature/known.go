@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"senkei/internal/base/textfile"
 )
 
 // Known lists the failures that a user knows of, each as the String of its signature.
@@ -20,17 +22,20 @@ const Label = "Signature"
 // ReadKnown reads a file with one signature on each line. A # begins a comment.
 func ReadKnown(r io.Reader) (Known, error) {
 	content, err := io.ReadAll(io.LimitReader(r, knownBytesMax+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case len(content) > knownBytesMax:
-		return nil, fmt.Errorf("it is larger than %d KiB", knownBytesMax>>10)
-	case !utf8.Valid(content) || slices.Contains(content, 0):
-		return nil, errors.New("it is not UTF-8 text; if it is UTF-16, save it as UTF-8")
 	}
+	if len(content) > knownBytesMax {
+		return nil, fmt.Errorf("it is larger than %d KiB", knownBytesMax>>10)
+	}
+	text := textfile.Decode(content)
+	if !utf8.Valid(text) || slices.Contains(text, 0) {
+		return nil, errors.New("it is not text in UTF-8: save it as UTF-8")
+	}
+
 	var known Known
 	isLineEnd := func(r rune) bool { return r == '\n' || r == '\r' }
-	for line := range strings.FieldsFuncSeq(strings.TrimPrefix(string(content), "\ufeff"), isLineEnd) {
+	for line := range strings.FieldsFuncSeq(string(text), isLineEnd) {
 		line, _, _ = strings.Cut(line, "#")
 		entry := strings.TrimPrefix(strings.Join(strings.Fields(line), " "), Label+": ")
 		if entry != "" {

@@ -18,7 +18,7 @@ import (
 var pure = []string{
 	// base
 	"internal/base/cmdline", "internal/base/errmark", "internal/base/exchange", "internal/base/textfmt",
-	"internal/base/yamlread", "harness/schema", "harness/spelling",
+	"internal/base/logline", "internal/base/textfile", "internal/base/yamlread", "harness/schema", "harness/spelling",
 
 	// history
 	"history", "history/edn/", "history/instant", "history/internal/", "history/porcupinelog", "history/table",
@@ -56,6 +56,7 @@ var pureImports = []string{
 	"github.com/go-json-experiment/json/jsontext",
 	"github.com/goccy/go-yaml", "github.com/goccy/go-yaml/ast", "github.com/goccy/go-yaml/lexer",
 	"github.com/goccy/go-yaml/parser", "github.com/goccy/go-yaml/token", "github.com/tidwall/btree",
+	"golang.org/x/text/encoding/unicode", "golang.org/x/text/transform",
 }
 
 // alsoImports lists the exceptions to pureImports.

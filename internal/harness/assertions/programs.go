@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/textfile"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/stacktrace"
 )
@@ -386,7 +387,7 @@ func (w *lineWriter) Write(data []byte) (int, error) {
 // flush passes on the line so far.
 func (w *lineWriter) flush() {
 	if len(w.partial) > 0 {
-		w.take(bytes.TrimPrefix(w.partial, []byte("\ufeff"))) // some languages begin with a byte order mark
+		w.take(textfile.Decode(w.partial)) // some languages begin with a byte order mark
 		w.partial = w.partial[:0]
 	}
 }
