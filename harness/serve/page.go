@@ -33,26 +33,12 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"join":    func(texts []string) string { return strings.Join(texts, ", ") },
 	"at":      func(t time.Time) string { return t.Local().Format("2006-01-02 15:04:05") },
 	"runtime": cmdline.RuntimeName,
-	"bytes":   formatBytes,
+	"bytes":   textfmt.Bytes[int64],
 	"path":    func(p string) string { return (&url.URL{Path: p}).EscapedPath() },
 	"short":   func(text string) string { return textfmt.Abridge(text, 200) },
 	"number":  textfmt.Number,
 	"label":   func(state string) string { return cmp.Or(stateLabels[state], state) },
 }).ParseFS(assets, "assets/*.html"))
-
-// formatBytes formats a size in decimal units, such as "1.5 MB".
-func formatBytes(n int64) string {
-	units := []string{"B", "kB", "MB", "GB", "TB"}
-	f, i := float64(n), 0
-	for ; f >= 1000 && i < len(units)-1; i++ {
-		f /= 1000
-	}
-	decimals := 1
-	if i == 0 || f >= 100 {
-		decimals = 0
-	}
-	return strconv.FormatFloat(f, 'f', decimals, 64) + " " + units[i]
-}
 
 // stateLabels maps values of Run.State to the names that pages display. (URLs use the values themselves.) A
 // state that is not listed is displayed unchanged.

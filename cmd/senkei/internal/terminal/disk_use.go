@@ -6,6 +6,7 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/output"
+	"senkei/internal/base/textfmt"
 )
 
 // EstimateDiskUse returns the bytes that the record of the test t will need.
@@ -22,7 +23,7 @@ func DescribeDiskUse(t harness.Test, free uint64) string {
 	}
 	needed := EstimateDiskUse(t)
 	text := fmt.Sprintf("Disk: the history may need %s%s; %s are free",
-		formatBytes(needed), as, formatBytes(float64(free)))
+		textfmt.Bytes(needed), as, textfmt.Bytes(free))
 	if needed > float64(free) {
 		text += ", so the run may end early"
 		if !t.Compress {
@@ -30,19 +31,4 @@ func DescribeDiskUse(t harness.Test, free uint64) string {
 		}
 	}
 	return text
-}
-
-// formatBytes formats a byte count in decimal units.
-func formatBytes(bytes float64) string {
-	const kilo = 1000
-	units := []string{"B", "kB", "MB", "GB", "TB"}
-	n := 0
-	for bytes >= kilo && n < len(units)-1 {
-		bytes /= kilo
-		n++
-	}
-	if bytes < 10 && n > 0 {
-		return fmt.Sprintf("%.1f %s", bytes, units[n])
-	}
-	return fmt.Sprintf("%.0f %s", bytes, units[n])
 }

@@ -194,7 +194,7 @@ func TimeLeft(ctx context.Context) time.Duration {
 
 // CheckProgressText formats the progress line of a check. left is the time until its limit.
 func CheckProgressText(p judge.Progress, left time.Duration) string {
-	doing := fmt.Sprintf("read %s", formatBytes(float64(p.Read)))
+	doing := "read " + textfmt.Bytes(p.Read)
 	switch {
 	case p.Violated:
 		doing = "INVALID; looking for the details"
@@ -203,7 +203,7 @@ func CheckProgressText(p judge.Progress, left time.Duration) string {
 	case p.Keys > 0:
 		doing = fmt.Sprintf("checked all %d keys, writing the result", p.Keys)
 	case p.Size > 0:
-		doing += " of " + formatBytes(float64(p.Size))
+		doing += " of " + textfmt.Bytes(p.Size)
 	}
 	return fmt.Sprintf("%s; %v of --check-time left", doing, left.Round(time.Second))
 }
