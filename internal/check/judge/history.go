@@ -12,10 +12,11 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/history/spill"
 )
 
 // History is a history that is being checked. A short history keeps all its operations in memory (see [Hold]).
-// A long history is spilled to a history.SpillStore, and loaded one key at a time (see [Spill]). It then needs
+// A long history is spilled to a spill.Store, and loaded one key at a time (see [Spill]). It then needs
 // memory only for the list of keys, and for the operations of the keys being checked.
 type History struct {
 	// If the history is too long to keep in memory, History.Ops holds only a sample of its operations, for the
@@ -25,7 +26,7 @@ type History struct {
 	Duration time.Duration // the time at which the last operation ended
 
 	index      keyIndex
-	spillStore *history.SpillStore // nil if all operations are in memory
+	spillStore *spill.Store // nil if all operations are in memory
 	sample     sampler
 	gone       map[string]bool
 	err        error
@@ -56,13 +57,13 @@ func Hold(whole history.History) *History {
 	return h
 }
 
-// Spill builds a history whose operations are stored by key in a history.SpillStore, instead of being held
+// Spill builds a history whose operations are stored by key in a spill.Store, instead of being held
 // in memory. The caller must close the result.
 //
 // The callback "read" supplies the history. It must pass each operation to put, and then return the rest of
 // the history, such as its faults.
 func Spill(read func(put func(*history.Op) error) (history.History, error)) (*History, error) {
-	spillStore := history.NewSpillStore("")
+	spillStore := spill.NewStore("")
 	h := &History{index: spillStore, spillStore: spillStore, gone: map[string]bool{}}
 	rest, err := read(func(op *history.Op) error {
 		h.count(op)
@@ -90,7 +91,7 @@ func (h *History) count(op *history.Op) {
 // InMemory reports whether h.Ops holds all operations.
 func (h *History) InMemory() bool { return h.spillStore == nil }
 
-// Close releases the SpillStore of a history that was built by [Spill]. For any other history, it does
+// Close releases the spill.Store of a history that was built by [Spill]. For any other history, it does
 // nothing.
 func (h *History) Close() error {
 	if h.InMemory() {
@@ -134,7 +135,7 @@ func (h *History) Lookup() Lookup {
 	}
 }
 
-// ByKey yields all operations, grouped by key. For a long history, it loads them from the SpillStore. If that
+// ByKey yields all operations, grouped by key. For a long history, it loads them from the spill.Store. If that
 // fails, the iteration stops early, and [History.Err] says why.
 func (h *History) ByKey() iter.Seq2[string, []history.Op] {
 	return func(yield func(string, []history.Op) bool) {

@@ -9,11 +9,12 @@ import (
 
 	"senkei/checker"
 	"senkei/history"
+	"senkei/history/spill"
 )
 
 func TestSampleIsEvenAndIncludesViolation(t *testing.T) {
 	const n = 5*sampleSize + 3
-	spillStore := history.NewSpillStore("")
+	spillStore := spill.NewStore("")
 	k := &History{index: spillStore, spillStore: spillStore}
 	var drawn sampler
 	for i := range n {

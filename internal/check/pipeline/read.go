@@ -19,7 +19,7 @@ import (
 )
 
 // This file reads a history into an Input. A short history is loaded into memory. A long history is read as a
-// stream, and packed by key into a history.SpillStore (see judge.Spill). The choice must never change a
+// stream, and packed by key into a spill.Store (see judge.Spill). The choice must never change a
 // verdict.
 
 const (

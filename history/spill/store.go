@@ -1,4 +1,5 @@
-package history
+// Package spill stores the operations of a history that is too long to keep in memory.
+package spill
 
 import (
 	"bufio"
@@ -9,15 +10,16 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"senkei/history"
 )
 
-// A SpillStore holds the operations of a history that is too long to keep in memory. Operations may be added
-// in any order. Create a SpillStore with NewSpillStore.
+// A Store holds operations, which may be added in any order. Create a Store with [NewStore].
 //
 // The store groups the operations by key, and packs each operation into about 40 bytes. When the packed data
 // exceeds a limit, the store moves ("spills") the data to a temporary file. So memory use grows with the
 // number of keys, not with the number of operations.
-type SpillStore struct {
+type Store struct {
 	keys             map[string]*packedOps
 	names            []string // the keys of the map above; the Keys method sorts them
 	bufferedBytes    int      // bytes in memory
@@ -28,7 +30,7 @@ type SpillStore struct {
 }
 
 // packedOps holds the operations on one key, in a compact binary encoding (see deltaBase.pack). The newest ones
-// are in memory, and the older ones may be in the SpillStore's temporary file.
+// are in memory, and the older ones may be in the Store's temporary file.
 type packedOps struct {
 	packed  []byte
 	spilled []extent // data in the file, which is older than the data in packed
@@ -45,18 +47,18 @@ type extent struct {
 // The next operation is packed with only its differences from these three numbers, which takes fewer bytes.
 type deltaBase struct{ id, invoke, start int }
 
-// spillThreshold is the number of bytes of packed operations that a SpillStore keeps in memory. Beyond that,
+// spillThreshold is the number of bytes of packed operations that a Store keeps in memory. Beyond that,
 // it moves them to its temporary file.
 const spillThreshold = 128 << 20
 
-// NewSpillStore returns an empty SpillStore that spills into dir, or into the system's temporary directory if
+// NewStore returns an empty Store that spills into dir, or into the system's temporary directory if
 // dir is empty.
-func NewSpillStore(dir string) *SpillStore {
-	return &SpillStore{keys: map[string]*packedOps{}, maxBufferedBytes: spillThreshold, dir: dir}
+func NewStore(dir string) *Store {
+	return &Store{keys: map[string]*packedOps{}, maxBufferedBytes: spillThreshold, dir: dir}
 }
 
 // Put adds a copy of op. It returns an error if spilling fails.
-func (s *SpillStore) Put(op *Op) error {
+func (s *Store) Put(op *history.Op) error {
 	k := s.keys[op.In.Key]
 	if k == nil {
 		k = &packedOps{}
@@ -74,7 +76,7 @@ func (s *SpillStore) Put(op *Op) error {
 }
 
 // spill moves all packed data from memory to the temporary file.
-func (s *SpillStore) spill() error {
+func (s *Store) spill() error {
 	if s.file == nil {
 		f, err := createTempFile(s.dir)
 		if err != nil {
@@ -99,7 +101,7 @@ func (s *SpillStore) spill() error {
 }
 
 // Keys returns the keys in ascending order.
-func (s *SpillStore) Keys() []string {
+func (s *Store) Keys() []string {
 	if !slices.IsSorted(s.names) {
 		slices.Sort(s.names)
 	}
@@ -108,11 +110,11 @@ func (s *SpillStore) Keys() []string {
 
 // Len returns the number of operations on one key. The argument is the key's index in the result of Keys, so call Keys
 // first.
-func (s *SpillStore) Len(key int) int { return s.keys[s.names[key]].ops }
+func (s *Store) Len(key int) int { return s.keys[s.names[key]].ops }
 
 // Ops returns the operations on one key, sorted by Invoke. The argument is the key's index in the result of Keys, so
 // call Keys first. Concurrent calls of Ops are safe.
-func (s *SpillStore) Ops(key int) ([]Op, error) {
+func (s *Store) Ops(key int) ([]history.Op, error) {
 	k, name := s.keys[s.names[key]], s.names[key]
 	size := len(k.packed)
 	for _, e := range k.spilled {
@@ -127,17 +129,17 @@ func (s *SpillStore) Ops(key int) ([]Op, error) {
 		}
 	}
 	text = append(text, k.packed...)
-	packed, ops, last := unpacker{rest: string(text)}, make([]Op, k.ops), deltaBase{}
+	packed, ops, last := unpacker{rest: string(text)}, make([]history.Op, k.ops), deltaBase{}
 	for i := range ops {
 		last.unpack(&packed, &ops[i])
 		ops[i].In.Key = name
 	}
-	slices.SortFunc(ops, func(a, b Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	slices.SortFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	return ops, nil
 }
 
 // Close releases the temporary file.
-func (s *SpillStore) Close() error {
+func (s *Store) Close() error {
 	if s.file == nil {
 		return nil
 	}
@@ -157,12 +159,12 @@ const (
 //
 // deltaBase.unpack must read the same fields in the same order. Packed data never outlives the process, so
 // the format can change freely as long as both methods change together.
-func (b *deltaBase) pack(to []byte, op *Op) []byte {
+func (b *deltaBase) pack(to []byte, op *history.Op) []byte {
 	to = binary.AppendVarint(to, int64(op.ID-b.id))
 	to = binary.AppendVarint(to, int64(op.Process))
 	to = binary.AppendVarint(to, int64(op.Invoke-b.invoke))
 	span := uint64(0)
-	if op.Complete != Never {
+	if op.Complete != history.Never {
 		span = uint64(op.Complete - op.Invoke)
 	}
 	to = binary.AppendUvarint(to, span)
@@ -191,11 +193,11 @@ func appendLengthPrefixed(to []byte, text string) []byte {
 }
 
 // unpack decodes the next packed operation into op. It is the inverse of deltaBase.pack.
-func (b *deltaBase) unpack(from *unpacker, op *Op) {
+func (b *deltaBase) unpack(from *unpacker, op *history.Op) {
 	op.ID = b.id + int(from.signed())
-	op.Process = Process(from.signed())
+	op.Process = history.Process(from.signed())
 	op.Invoke = b.invoke + int(from.signed())
-	op.Complete = Never
+	op.Complete = history.Never
 	if ended := from.unsigned(); ended > 0 {
 		op.Complete = op.Invoke + int(ended)
 	}
@@ -203,14 +205,14 @@ func (b *deltaBase) unpack(from *unpacker, op *Op) {
 	op.End = op.Start + time.Duration(from.signed())
 	flags := from.rest[0]
 	from.rest = from.rest[1:]
-	op.Outcome, op.ErrKind = Outcome(flags&outcomeMask), ErrorKind(flags>>errKindShift)
+	op.Outcome, op.ErrKind = history.Outcome(flags&outcomeMask), history.ErrorKind(flags>>errKindShift)
 	op.Out.Swapped = flags&flagSwapped != 0
 	if flags&flagHasClient != 0 {
 		op.Client = from.text()
 	}
 	op.Out.Revision = from.unsigned()
-	op.In.F, op.Node = Func(from.text()), NodeID(from.text())
-	op.In.Value, op.In.Expect, op.Out.Value = Value(from.text()), Value(from.text()), Value(from.text())
+	op.In.F, op.Node = history.Func(from.text()), history.NodeID(from.text())
+	op.In.Value, op.In.Expect, op.Out.Value = history.Value(from.text()), history.Value(from.text()), history.Value(from.text())
 	op.Err = from.text()
 	*b = deltaBase{op.ID, op.Invoke, int(op.Start)}
 }

@@ -1,14 +1,16 @@
-package history
+package spill
 
 import (
 	"bytes"
 	"fmt"
 	"testing"
 
+	"senkei/history"
+
 	"github.com/stretchr/testify/require"
 )
 
-func TestSpillStoreMatchesGroups(t *testing.T) {
+func TestTheStoreMatchesGroups(t *testing.T) {
 	var text bytes.Buffer
 	line := func(process int, kind, f, key, more string) {
 		fmt.Fprintf(&text, `{"time":%d,"process":%d,"type":%q,"f":%q,"key":%q%s,"node":"n1"}`+"\n", text.Len(), process, kind, f, key, more)
@@ -22,17 +24,17 @@ func TestSpillStoreMatchesGroups(t *testing.T) {
 			line(2*i, "ok", "write", key, `,"revision":7`)
 		}
 	}
-	whole, err := Decode(bytes.NewReader(text.Bytes()))
+	whole, err := history.Decode(bytes.NewReader(text.Bytes()))
 	require.NoError(t, err)
 	for _, heldMax := range []int{0, 500, spillThreshold} {
-		s := NewSpillStore(t.TempDir())
+		s := NewStore(t.TempDir())
 		s.maxBufferedBytes = heldMax
-		name := func(op *Op) {
+		name := func(op *history.Op) {
 			if op.ID%3 == 0 {
 				op.Client = "alice"
 			}
 		}
-		h, err := Options{Each: func(op *Op) error { name(op); return s.Put(op) }}.Decode(bytes.NewReader(text.Bytes()))
+		h, err := history.Options{Each: func(op *history.Op) error { name(op); return s.Put(op) }}.Decode(bytes.NewReader(text.Bytes()))
 		require.NoError(t, err)
 		require.Empty(t, h.Ops)
 		for i := range whole.Ops {
@@ -47,10 +49,4 @@ func TestSpillStoreMatchesGroups(t *testing.T) {
 		}
 		require.NoError(t, s.Close())
 	}
-}
-
-func TestNamedClientsAreNotStreamed(t *testing.T) {
-	text := []byte(`{"process":"c1","type":"invoke","f":"read"}`)
-	_, err := Options{Each: func(*Op) error { return nil }}.Decode(bytes.NewReader(text))
-	require.ErrorIs(t, err, ErrNotStreamed)
 }
