@@ -9,8 +9,8 @@ import (
 	"senkei/checker/models/internal/lock"
 	"senkei/checker/models/internal/queue"
 	"senkei/checker/models/internal/register"
-	"senkei/checker/models/internal/store"
 	"senkei/checker/models/internal/sum"
+	"senkei/checker/models/internal/txnstore"
 	"senkei/checker/models/internal/uniqueid"
 	"senkei/checker/models/internal/versioned"
 	"senkei/history"
@@ -169,7 +169,7 @@ func (m Store) ExplainContext(ctx context.Context, ops, essential []history.Op, 
 
 // NarrateContext is like ExplainContext, but also returns the transactions that the sentences name.
 func (Store) NarrateContext(ctx context.Context, ops, essential []history.Op, _ history.Op) ([]string, []history.Op) {
-	return store.Explain(ctx, ops, essential)
+	return txnstore.Explain(ctx, ops, essential)
 }
 
 // Explain implements model.Explainer.

@@ -7,7 +7,7 @@ import (
 	"senkei/checker/model"
 	"senkei/checker/models/internal/dict"
 	"senkei/checker/models/internal/inspect"
-	"senkei/checker/models/internal/store"
+	"senkei/checker/models/internal/txnstore"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -20,7 +20,7 @@ import (
 // A transaction costs one dict put per key that it changes. All keys are searched together, so the search can
 // cope only with much shorter histories than for a single key.
 type Store struct {
-	cache store.Cache
+	cache txnstore.Cache
 }
 
 var (
@@ -62,8 +62,8 @@ func (m Store) Hints() model.Hints[StoreState] {
 		StateBytes: func(s StoreState) int { return s.dict.Bytes() },
 		Prepare:    m.prepare,
 		Lookahead:  m.lookahead,
-		Prune:      func(ops []history.Op) []history.Op { return store.Prune(ops, m.cache) },
-		Removable:  func(ops []history.Op) []bool { return store.MarkRemovable(ops, m.cache) },
+		Prune:      func(ops []history.Op) []history.Op { return txnstore.Prune(ops, m.cache) },
+		Removable:  func(ops []history.Op) []bool { return txnstore.MarkRemovable(ops, m.cache) },
 	}
 }
 
@@ -72,12 +72,12 @@ func (Store) Init() StoreState { return StoreState{} }
 // prepare implements the Prepare hint. It returns a Store that has decoded the transactions of ops in
 // advance.
 func (Store) prepare(ops []history.Op) model.Model[StoreState] {
-	return Store{store.NewCache(ops)}
+	return Store{txnstore.NewCache(ops)}
 }
 
 // lookahead implements the Lookahead hint, which keeps the search from overwriting a value that a read still needs.
 func (m Store) lookahead(ops []history.Op) model.Lookahead[StoreState] {
-	l := store.NewLookahead(ops, m.cache)
+	l := txnstore.NewLookahead(ops, m.cache)
 	return model.Lookahead[StoreState]{
 		Needs: l.Needs,
 		Ends:  func(s StoreState, op int) []int32 { return l.Ends(s.dict, op) },
@@ -159,11 +159,13 @@ func (m Store) Decide(ops []history.Op) (d model.Decision, applies bool) {
 
 // DecideContext is like Decide, but gives up and returns false if ctx ends first.
 func (Store) DecideContext(ctx context.Context, ops []history.Op) (d model.Decision, applies bool) {
-	return store.Decide(ctx, ops)
+	return txnstore.Decide(ctx, ops)
 }
 
 // Order returns a linearization of a history that Decide has found legal.
 func (m Store) Order(ops []history.Op) []int { return m.OrderContext(context.Background(), ops) }
 
 // OrderContext is like Order, but returns nil if ctx ends first.
-func (Store) OrderContext(ctx context.Context, ops []history.Op) []int { return store.Order(ctx, ops) }
+func (Store) OrderContext(ctx context.Context, ops []history.Op) []int {
+	return txnstore.Order(ctx, ops)
+}

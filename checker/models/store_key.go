@@ -5,7 +5,7 @@ import (
 
 	"senkei/checker/model"
 	"senkei/checker/models/internal/register"
-	"senkei/checker/models/internal/store"
+	"senkei/checker/models/internal/txnstore"
 	"senkei/history"
 )
 
@@ -25,7 +25,7 @@ var (
 
 // Divide splits the history by key, so that each key can be checked as a register of its own. It leaves out keys that
 // do not behave as registers, such as keys that hold lists.
-func (Store) Divide(ops []history.Op) []model.Part { return store.Divide(ops, storeKey{}) }
+func (Store) Divide(ops []history.Op) []model.Part { return txnstore.Divide(ops, storeKey{}) }
 
 func (storeKey) ID() string   { return "store-key" }
 func (storeKey) Name() string { return "key of a store" }
@@ -38,31 +38,31 @@ func (storeKey) Init() history.Value { return history.Absent }
 
 // Step applies op to a key that holds s.
 func (storeKey) Step(s history.Value, op history.Op) (next history.Value, ok bool) {
-	return Register{}.Step(s, store.ToRegisterOp(op))
+	return Register{}.Step(s, txnstore.ToRegisterOp(op))
 }
 
 // Why returns the reason that Step refused op. It contrasts op's result with the key's actual value.
 func (storeKey) Why(s history.Value, op history.Op) string {
-	return Register{}.Why(s, store.ToRegisterOp(op))
+	return Register{}.Why(s, txnstore.ToRegisterOp(op))
 }
 
 // Access classifies op's effect on the key.
 func (storeKey) Access(op *history.Op) model.Access[history.Value] {
-	as := store.ToRegisterOp(*op)
+	as := txnstore.ToRegisterOp(*op)
 	return Register{}.Access(&as)
 }
 
 // removable marks the transactions that can be dropped from the key's history without creating a violation.
 // It converts them to register operations, and defers to register.MarkRemovable.
 func (storeKey) removable(ops []history.Op) []bool {
-	return register.MarkRemovable(store.ToRegisterOps(ops))
+	return register.MarkRemovable(txnstore.ToRegisterOps(ops))
 }
 
 // closure implements model.Hints.Closure. The returned function takes a subset of ops, and adds the writes that the
 // subset's reads may have seen. register.Closure does the work, after the transactions have been converted to
 // register operations.
 func (storeKey) closure(ops []history.Op) func(part []int, most int) []int {
-	return register.Closure(store.ToRegisterOps(ops))
+	return register.Closure(txnstore.ToRegisterOps(ops))
 }
 
 // Explain delegates to Store.Explain.
