@@ -51,13 +51,13 @@ func (d Dir) BugReport() string { return d.files().BugReport() }
 // visualizer.
 func (d Dir) Timeline() string { return d.files().Timeline() }
 
-// ReadTest reads test.json.
+// ReadTest reads test.json, and migrates that of an earlier release.
 func (d Dir) ReadTest() (Test, error) {
-	t, err := rundir.ReadJSON[Test](d.files().Test())
+	stored, err := rundir.ReadJSON[StoredTest](d.files().Test())
 	if err != nil {
 		return Test{}, rundir.DamagedError{Err: fmt.Errorf("%s is not a run directory: %w", d, err)}
 	}
-	return t, nil
+	return stored.Migrate(), nil
 }
 
 // ReadResult returns the most recent verdict. The error is fs.ErrNotExist if there is none. If the

@@ -73,7 +73,7 @@ func (s *deletingStore) Invoke(p history.Process, n history.NodeID, in history.I
 func runWithDeletes(t *testing.T, habits deleteHabits, w workloads.Workload) (Result, *deletingStore) {
 	s := &deletingStore{fake: newFake(), deleteHabits: habits, deleted: map[string]bool{}}
 	test := Test{
-		Name: "deletes", Described: true, Workload: w.Name, With: []history.Func{history.CAS, history.Delete}, SharedKeys: true,
+		Name: "deletes", Described: true, Workload: w.Name, With: []history.Func{history.CAS, history.Delete},
 		Nodes: s.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 40, Time: Duration(15 * time.Second), Seed: 1,
 	}
 	dir, err := NewDir(t.TempDir(), test.Name, time.Now())

@@ -114,7 +114,7 @@ func (p *progress) hasCrashed(now time.Duration) bool {
 // such a restart again for a long time, and the inspector counts the node as held by its fault meanwhile.
 func (p *progress) takeFailedRestarts() (found bool) {
 	if p.run.test.traits().VirtualClock {
-		return false // the wait costs little there, and stored simulations must keep their course
+		return false // the wait costs little there
 	}
 
 	for _, n := range p.run.test.Nodes {

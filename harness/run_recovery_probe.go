@@ -36,7 +36,6 @@ func (t Test) newBaseline(w workloads.Workload) *recovery.Baseline {
 	return recovery.NewBaseline(recovery.Clients{
 		Nodes: t.clientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
 		Object: w.Object, Lag: t.promiseFor(w.Property).Lag, OnVirtualTime: t.traits().SimulatesPrograms(),
-		SkipsRereads: t.loopVersion() < 2,
 	})
 }
 

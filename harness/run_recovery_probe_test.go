@@ -170,10 +170,10 @@ func (s *lazyStore) Invoke(p history.Process, n history.NodeID, in history.Input
 }
 
 // runLazyStore returns the result of a run of s, in which every node restarts.
-func runLazyStore(t *testing.T, s *lazyStore, runtime string, loopVersion int) Result {
+func runLazyStore(t *testing.T, s *lazyStore, runtime string) Result {
 	s.fake, s.oldKeys = newFake(), map[string]bool{}
 	test := Test{
-		Runtime: runtime, LoopVersion: loopVersion, Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
+		Runtime: runtime, Nodes: s.Nodes(), Clients: 3, Keys: 1, OpsPerKey: 30, Rate: 60, Seed: 1,
 		StaleReads: true, Time: Duration(3 * time.Second), Recover: Duration(5 * time.Second),
 	}
 	parts := Parts{
@@ -192,18 +192,15 @@ func runLazyStore(t *testing.T, s *lazyStore, runtime string, loopVersion int) R
 
 func TestAStuckProbeStillFindsTheWritesThatComeBack(t *testing.T) {
 	for _, hasLostData := range []bool{false, true} {
-		r := runLazyStore(t, &lazyStore{hasLostData: hasLostData}, "local", 0)
+		r := runLazyStore(t, &lazyStore{hasLostData: hasLostData}, "local")
 		require.Equal(t, hasLostData, hasPart(r, checker.Invalid, checker.LostForGood), r.Reason)
 	}
 }
 
-func TestAStoredSimulationKeepsTheRequestsOfItsStuckProbe(t *testing.T) {
-	stored, fresh := &lazyStore{}, &lazyStore{}
-	runLazyStore(t, stored, "virtual", 1)
-	runLazyStore(t, fresh, "virtual", 2)
-
-	require.Zero(t, stored.rereads)
-	require.Positive(t, fresh.rereads)
+func TestAStuckProbeOfASimulationReadsTheKeysAgain(t *testing.T) {
+	s := &lazyStore{}
+	runLazyStore(t, s, "virtual")
+	require.Positive(t, s.rereads)
 }
 
 // restrictedStore is a fake cluster that refuses some requests by design, from its start on.

@@ -43,7 +43,7 @@ func (r *run) needsPlay(w workloads.Workload, scene string, plays int) bool {
 
 // needsPause reports whether the pauseScene is worth another try after so many plays.
 func (r *run) needsPause(w workloads.Workload, plays int) bool {
-	if plays >= pausesMax || r.test.loopVersion() < 2 {
+	if plays >= pausesMax {
 		return false
 	}
 	canReplaceLeader := len(r.poller.nodes) >= 3

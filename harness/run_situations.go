@@ -17,9 +17,6 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 		Nodes: r.poller.nodes, ReportsLeader: r.poller.leaders,
 		HasReads: slices.ContainsFunc(w.Functions, history.Func.Looks), CanRepeat: cluster.RepeaterOf(r.cluster) != nil,
 	})
-	if r.test.loopVersion() == 0 {
-		tracker.Wrote = history.Op.Changed
-	}
 
 	r.poller.onPoll = func(all []cluster.Status, now time.Duration) {
 		tracker.AddPoll(all, now)

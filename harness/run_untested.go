@@ -49,7 +49,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 		Setup: r.situations.Setup, IsDescribed: t.isDescribed(), PromisesMajority: t.MajorityServes && t.isDescribed(),
 		ComparesReplicas: t.Replicas || t.traits().ChecksInvariants, ReportsSnapshots: r.situations.ReportsLogs(),
 
-		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.hasWrittenSchedule(),
+		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.WrittenSchedule,
 		CanTestMajority: t.canTestMajority(),
 
 		Basics: r.situations.Basics(), Applied: r.injector.Seen(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),

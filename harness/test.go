@@ -23,6 +23,13 @@ import (
 // workloads.
 const Maelstrom = "maelstrom"
 
+// RulesVersion numbers the rules by which the clients and the faults of a run act. Every run follows the current rules. A
+// failure that was recorded under other rules may be out of their reach, so its absence confirms no fix.
+//
+// Raise it when the same input and the same answers of a store lead to other requests or faults. Every saved scenario must
+// then be measured again.
+const RulesVersion = 2
+
 // Test is the content of test.json: a run's parameters and how the run ended. Run writes the file when it
 // starts, and again with the outcome when it ends. Judge reads it back, so a run can be checked again at any
 // time. The JSON names are a stored format, and must not change. See docs/compatibility.md.
@@ -86,8 +93,6 @@ type Test struct {
 	Roles   cluster.Roles `json:"roles,omitempty" part:"setting"`
 	Clients int           `json:"clients" part:"setting"`
 	Keys    int           `json:"keys" part:"setting"`
-	// SharedKeys makes each client use all keys; see [workloads.Options]. It is unset in files written by older versions.
-	SharedKeys bool `json:"shared_keys,omitempty" part:"setting"`
 	// KeyPrefix is the prefix that every key has in the store. The history records the keys without it. It is
 	// set only if the store may hold data from before the run.
 	KeyPrefix string `json:"key_prefix,omitempty" part:"derived"`
@@ -122,15 +127,10 @@ type Test struct {
 	// ProgramSeed is the seed of the store's workload program. A run that is derived from this one keeps it, even under
 	// another Seed, so that the program makes the same choices.
 	ProgramSeed uint64 `json:"program_seed,omitempty" part:"setting"`
-	// SeededTimers makes Seed decide the random numbers that a simulated program draws in a function of [time.AfterFunc].
-	// It is unset in files written by older versions, whose processes all drew the same ones.
-	SeededTimers bool `json:"seeded_timers,omitempty" part:"setting"`
-	// LoopVersion numbers the rules by which the faults and the clients react to the store's answers, so that a stored
-	// simulation keeps its course. It is 0 in files written by older versions. Runs on real nodes ignore it.
-	LoopVersion int `json:"loop_version,omitempty" part:"setting"`
-	// Dialect says how the run's handwritten schedule was read; see nemesis.LatestDialect. It is 0 if there is no such
-	// schedule, and in runs of dialect 1.
-	Dialect int `json:"dialect,omitempty" part:"setting"`
+	// WrittenSchedule is set if the run's faults were read from a user's schedule.
+	WrittenSchedule bool `json:"written_schedule,omitempty" part:"setting"`
+	// RulesVersion is the [RulesVersion] by which the run was played. [Run] sets it, and it has no effect on a run.
+	RulesVersion int `json:"rules_version,omitempty" part:"provenance"`
 	// WorkDir is the absolute path of the folder in which the run was started. A replay needs it to find the store's
 	// files in another checkout. It is empty in files written by older versions.
 	WorkDir string `json:"work_dir,omitempty" part:"provenance"`
@@ -340,19 +340,6 @@ func (t Test) traits() traits.Runtime { return traits.Of(t.Runtime) }
 // have their own rules for liveness.
 func (t Test) mustRecover() bool { return !t.traits().OwnLivenessRule }
 
-// loopVersion returns the [traits.LoopVersion] that the run follows. Only a simulation can repeat its course, so real nodes
-// always get the latest. The simulator of state machines skipped version 1, although its runs record it.
-func (t Test) loopVersion() int {
-	switch {
-	case t.traits().InProcess && t.LoopVersion < 2:
-		return 0
-	case t.traits().VirtualClock:
-		return t.LoopVersion
-	default:
-		return traits.LoopVersion
-	}
-}
-
 // followsStore reports whether the store sets the tempo of the run, and the clients adapt to the faults.
 func (t Test) followsStore() bool {
 	return t.mustRecover() && !t.Verbatim
@@ -363,9 +350,6 @@ func (t Test) followsStore() bool {
 func (t Test) maySkipFaults() bool {
 	return t.traits().SimulatesPrograms() && t.Profile == nemesis.MixedProfile
 }
-
-// hasWrittenSchedule reports whether the run's faults were read from a user's schedule.
-func (t Test) hasWrittenSchedule() bool { return t.Dialect > 0 }
 
 // RecoveryTime returns how long the store may take to serve once no fault is in force.
 func (t Test) RecoveryTime() time.Duration { return cmp.Or(time.Duration(t.Recover), recoveryTimeout) }
@@ -378,14 +362,15 @@ func (t Test) clientNodes() []history.NodeID { return t.roles().ClientNodes() }
 
 func (t Test) options() workloads.Options {
 	// By default, some clients only read and others only write. But a weak promise is mostly about what a client sees of
-	// its own writes, and any share of reads makes each client do both.
-	if t.guarantees().IsWeak() {
+	// its own writes. So each client stays on one key, and any share of reads makes it do both.
+	isWeak := t.guarantees().IsWeak()
+	if isWeak {
 		t.Reads = cmp.Or(t.Reads, 0.5)
 	}
 	return workloads.Options{
 		Clients: t.Clients, Nodes: len(t.clientNodes()), Keys: t.Keys, OpsPerKey: t.OpsPerKey, Rate: t.Rate,
 		Skew: t.Skew, Reads: t.Reads, ValueBytes: t.ValueBytes, TxnLength: t.TxnLength, Without: t.Without,
-		With: t.With, SharedKeys: t.SharedKeys, Refill: t.loopVersion() >= 2,
+		With: t.With, KeyPerClient: isWeak,
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // recordUnseenFaults records the faults that others have hidden, and tells the user who asked for them.
 func (r *run) recordUnseenFaults() {
 	r.outcome.UnseenFaults = r.injector.Unseen()
-	if r.test.hasWrittenSchedule() {
+	if r.test.WrittenSchedule {
 		r.note(warningNote, r.injector.Hidden()...)
 		return
 	}
@@ -47,7 +47,7 @@ func (t Test) uncountUnseenFaults(counts map[string]int) {
 // if one kind has no others. Faults that were drawn overlap by chance, which leaves no run unknown.
 func (t Test) withoutUnseenFaults(coverage checker.Property) checker.Property {
 	scanned, ok := coverage.(checker.Scanned)
-	if !ok || !t.hasWrittenSchedule() {
+	if !ok || !t.WrittenSchedule {
 		return coverage
 	}
 	return checker.Scanned{Scanner: unseenFaultFilter{scanned.Scanner, t.UnseenFaults}}

@@ -11,13 +11,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// LatestDialect numbers the current meanings of handwritten schedules; see Profile.Dialect. It grows whenever a
-// schedule that was accepted gets another meaning, or is refused.
-//
-// Dialect 1 lacks the corrections of other tools' words, lets a packet fault wait for the one that holds its links,
-// lets no turn of a rolling step wait for the previous one, and lets late repetitions begin after "until".
-const LatestDialect = 2
-
 // ReadSchedule reads a handwritten schedule for a run with p's Kinds, Nodes, Roles, Offers and Duration. It accepts
 // everything that the function [ReadSchedule] does, with the same meaning, except that it never truncates a fraction.
 // It also accepts heal steps, faults without a duration, and other tools' words, and translates them into plain steps.
@@ -78,8 +71,6 @@ type scheduleFile struct {
 	drafts   []*draft
 	mistakes []mistake
 }
-
-func (f *scheduleFile) isFirstDialect() bool { return f.Dialect == 1 }
 
 // check returns the reason why the run cannot play the step, in the caller's words if it has any.
 func (f *scheduleFile) check(s Step) error {
@@ -155,10 +146,10 @@ func (f *scheduleFile) readDraft(n ast.Node) *draft {
 	if err == nil {
 		err = cmp.Or(checkWholeNumbers(n), f.check(step), step.AmongRoles(f.Roles), step.checkDuration())
 	}
-	if err == nil && step.Fault != nil && !f.isFirstDialect() {
+	if err == nil && step.Fault != nil {
 		err = f.checkCount(targetsOf(step.Fault))
 	}
-	if err != nil || hasSignedRate(n) && !f.isFirstDialect() {
+	if err != nil || hasSignedRate(n) {
 		d.translate()
 		return d
 	}

@@ -13,13 +13,13 @@ import (
 )
 
 // This file handles the phrases of other tools that a word-by-word translation would get wrong. Each phrase gets the
-// meaning that it has in its tool. If Senkei has no such fault or the phrase has two meanings, it keeps the reading of the
-// first dialect, on which users' files may rely, and gets a remark. It is refused if nobody can have meant that reading.
+// meaning that it has in its tool. If Senkei has no such fault or the phrase has two meanings, it is translated word by
+// word, and gets a remark. It is refused if nobody can have meant that reading.
 
 // correctBorrowed corrects d.fields, which were translated from the written fields.
 func (d *draft) correctBorrowed(written []field) {
 	kind, err := d.file.Kinds.Named(d.kind)
-	if err != nil || kind.isDefined() || d.file.isFirstDialect() {
+	if err != nil || kind.isDefined() {
 		return
 	}
 
@@ -213,7 +213,7 @@ func (d *draft) remarkOnDiskCalls(f field, calls []cluster.DiskCall) {
 	trouble := d.trouble()
 	troubled, actsOnCalls := troubledCalls[trouble]
 	switch {
-	case trouble == "", d.file.isFirstDialect():
+	case trouble == "":
 	case !actsOnCalls:
 		d.remark(fmt.Sprintf("a disk that is %s has wrong data, and no call fails: omit `%s`", trouble, f.name))
 	case !slices.Contains(calls, troubled):
@@ -241,10 +241,6 @@ func nearestDiskFault(trouble cluster.DiskTrouble) string {
 // restartKilledPods turns each pod-kill and container-kill that nothing ends into a restart. Chaos Mesh kills once, and
 // Kubernetes then starts the pod again.
 func (f *scheduleFile) restartKilledPods() {
-	if f.isFirstDialect() {
-		return
-	}
-
 	// Find them all first, because a restart ends other kills.
 	var unended []*draft
 	for _, step := range f.drafts {

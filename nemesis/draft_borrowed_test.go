@@ -77,30 +77,6 @@ func TestARollingRoundWaitsForTheRoundBefore(t *testing.T) {
 	require.Equal(t, []Events{nil, {OfStep(1, Over), "1s"}, {OfStep(2, Over), "7s"}, {OfStep(3, Over), "1s"}}, waits)
 }
 
-// Stored runs depend on these readings, so their golden file must not change.
-func TestTheFirstDialectKeepsItsReadings(t *testing.T) {
-	p := minuteOnFiveNodes()
-	p.Dialect = 1
-	var said golden.Sentences
-	for _, steps := range borrowedSchedules {
-		if s, err := readSteps(p, steps); err == nil {
-			said.Add(steps, strings.TrimSpace(formatSchedule(t, s)))
-		}
-	}
-	said.Equal(t, "first_dialect")
-}
-
-func TestWhatTheFirstDialectAcceptsIsStillAccepted(t *testing.T) {
-	first := minuteOnFiveNodes()
-	first.Dialect = 1
-	for _, steps := range borrowedSchedules {
-		if _, err := readSteps(first, steps); err == nil {
-			_, err = readSteps(minuteOnFiveNodes(), steps)
-			require.NoError(t, err, steps)
-		}
-	}
-}
-
 func TestSenkeisOwnWordsNeedNoNote(t *testing.T) {
 	_, notes, err := readWithNotes(minuteOnFiveNodes(), "at: 2, fault: kill, target: n1; at: 4s, fault: heal; "+
 		"at: 5s, duration: 2s, fault: loss, loss: 5%, from: n1, to: n2; at: 9s, for: 1s, fault: pause, targets: leader")

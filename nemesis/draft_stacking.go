@@ -39,7 +39,7 @@ func (f *scheduleFile) markCrashable() {
 func (f *scheduleFile) mayStack(a, b Fault) bool {
 	first, ok1 := a.(routed)
 	second, ok2 := b.(routed)
-	if !ok1 || !ok2 || f.isFirstDialect() {
+	if !ok1 || !ok2 {
 		return false
 	}
 	_, flaps1 := a.(Flap)

@@ -276,7 +276,7 @@ func (d *draft) readUntil(until time.Duration) {
 func (d *draft) deadline(s Step) time.Duration {
 	// A clock jumps back by a step of its own, which would not notice that the jump was skipped.
 	jumpsBack := isClockJump(s.Fault) && s.For > 0
-	if d.BeginBefore == 0 || jumpsBack || d.file.isFirstDialect() {
+	if d.BeginBefore == 0 || jumpsBack {
 		return 0
 	}
 

@@ -28,7 +28,7 @@ func (d *draft) readStagger() {
 		d.reject(f, errors.New("write rolling or together"))
 	}
 	if d.stagger > 0 {
-		d.rolling = isRolling && !d.file.isFirstDialect()
+		d.rolling = isRolling
 		delete(d.fields, "order")
 		d.setDefault("targets", string(All))
 	}

@@ -37,9 +37,6 @@ type Profile struct {
 	Absence time.Duration
 	// Seed decides the random times and faults of a handwritten schedule; see [Profile.ReadSchedule].
 	Seed uint64
-	// Dialect selects the meanings that a handwritten schedule had in an earlier release, so that a stored run
-	// repeats its faults. 0 means [LatestDialect].
-	Dialect int
 	// Skip leaves faults and scenes out of a [Mix] or a [Script].
 	Skip Skip
 	// Recover is the store's time to recover, or 0 if that is not known.

@@ -11,7 +11,7 @@ import (
 )
 
 func emptyKeyOptions(with ...history.Func) Options {
-	return Options{Clients: 10, Nodes: 5, Keys: 2, OpsPerKey: 400, Rate: 50, SharedKeys: true, With: with}
+	return Options{Clients: 10, Nodes: 5, Keys: 2, OpsPerKey: 400, Rate: 50, With: with}
 }
 
 // countOnEmptyKeys counts the acknowledged deletes, and the compare-and-sets that expected a value and found none.

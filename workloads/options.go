@@ -35,12 +35,9 @@ type Options struct {
 	// With lists those of Workload.Extras that the store supports. For [Register], it lists the operations that also
 	// test empty keys.
 	With []history.Func
-	// SharedKeys makes each client of [Register] and its variants use all current keys, and not only that of its group.
-	// Each node is then asked to read and to write each key, so any two nodes can contradict each other.
-	SharedKeys bool
-	// Refill makes [Queue] add an element for each dequeue with an unknown outcome, and keep a reserve in its first queue.
-	// Such a dequeue excuses the loss of any one element, so a few of them would otherwise excuse the loss of all.
-	Refill bool
+	// KeyPerClient keeps each client of [Register] and its variants on the key of its group. Otherwise each client uses all
+	// current keys, so each node is asked to read and to write each key, and any two nodes can contradict each other.
+	KeyPerClient bool
 }
 
 func (o Options) has(f history.Func) bool { return slices.Contains(o.With, f) }

@@ -25,23 +25,23 @@ func Queue() Workload {
 			}
 
 			main := newElements(o, history.Enqueue, history.Dequeue, o.value)
-			if o.Refill {
-				newQueue, count := main.newGenerator, 0
-				main.newGenerator = func() keyGenerator {
-					count++
-					q := &refilledQueue{queue: newQueue(), staysShort: count == 2 && o.Reads == 0}
-					if count == 1 {
-						q.reserve = newQueueReserve(o)
-					}
-					return q
+			newQueue, count := main.newGenerator, 0
+			main.newGenerator = func() keyGenerator {
+				count++
+				q := &refilledQueue{queue: newQueue(), staysShort: count == 2 && o.Reads == 0}
+				if count == 1 {
+					q.reserve = newQueueReserve(o)
 				}
+				return q
 			}
 			return main.withFinalPhase(o, history.Input{F: last})
 		},
 	}
 }
 
-// refilledQueue implements [Options.Refill] for the generator of one queue.
+// refilledQueue wraps the generator of one queue. It adds an element for each dequeue with an unknown outcome, and keeps a
+// reserve in the first queue. Such a dequeue excuses the loss of any one element, so a few of them would otherwise excuse
+// the loss of all.
 //
 // While elements are owed or the reserve is short, it holds back dequeues for as long as enqueues succeed. If those do not,
 // the queue may be full, or a node may serve only dequeues, so dequeues must go on. They back off while they get no answer

@@ -23,7 +23,7 @@ type boundedQueues struct {
 // serve answers the workload's first requests. It reports false if all clients were left waiting.
 func (s *boundedQueues) serve(clients, keys, requests int, seed uint64) bool {
 	s.lengths, s.emptyings = map[string]int{}, map[string]int{}
-	g := Queue().Phases(Options{Clients: clients, Nodes: clients, Keys: keys, OpsPerKey: requests, Refill: true}).Main
+	g := Queue().Phases(Options{Clients: clients, Nodes: clients, Keys: keys, OpsPerKey: requests}).Main
 	v := View{Rand: rand.New(rand.NewPCG(seed, 1))}
 	for slot := range clients {
 		v.Free = append(v.Free, Client{Slot: slot, Process: history.Process(slot)})

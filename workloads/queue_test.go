@@ -18,8 +18,8 @@ type dequeuer struct {
 	view      View
 }
 
-func newDequeuer(refill bool) *dequeuer {
-	options := Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: opsPerQueue, Reads: 1, Refill: refill}
+func newDequeuer() *dequeuer {
+	options := Options{Clients: 1, Nodes: 1, Keys: 1, OpsPerKey: opsPerQueue, Reads: 1}
 	return &dequeuer{Queue().Phases(options).Main, View{Free: []Client{{}}, Rand: rand.New(rand.NewPCG(1, 1))}}
 }
 
@@ -35,22 +35,20 @@ func (d *dequeuer) done(in history.Input, outcome history.Outcome) {
 func TestAQueueGetsAnElementForEachUnansweredDequeue(t *testing.T) {
 	for _, test := range []struct {
 		name     string
-		refill   bool
 		dequeue  history.Outcome // of the three dequeues that are open at first
 		enqueues []history.Outcome
 		want     int // the enqueues before the next dequeue
 	}{
-		{name: "unanswered", refill: true, dequeue: history.Unknown, want: 3},
-		{name: "refused", refill: true, dequeue: history.Failed},
-		{name: "answered", refill: true, dequeue: history.OK},
-		{name: "without the option", dequeue: history.Unknown},
+		{name: "unanswered", dequeue: history.Unknown, want: 3},
+		{name: "refused", dequeue: history.Failed},
+		{name: "answered", dequeue: history.OK},
 		{
-			name: "only an acknowledged enqueue counts", refill: true, dequeue: history.Unknown,
+			name: "only an acknowledged enqueue counts", dequeue: history.Unknown,
 			enqueues: []history.Outcome{history.Failed, history.Unknown}, want: 5,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := newDequeuer(test.refill)
+			c := newDequeuer()
 			for _, in := range []history.Input{c.next(), c.next(), c.next()} {
 				c.done(in, test.dequeue)
 			}

@@ -15,11 +15,11 @@ import (
 // Register returns a workload, modeled on Jepsen's linearizable-register, in which clients read, write and
 // compare-and-set single keys.
 //
-// The clients are divided into groups, and each group works on one key. After Options.OpsPerKey operations, a group
-// moves on to a new key, because the cost of a check grows quickly with the number of operations per key. Keys are
-// named k1, k2, … and are never reused. No value is written twice in a run.
+// The clients share Options.Keys keys, or are divided among them; see Options.KeyPerClient. After Options.OpsPerKey
+// operations, a new key takes a key's place, because the cost of a check grows quickly with the number of operations per
+// key. Keys are named k1, k2, … and are never reused. No value is written twice in a run.
 //
-// About half of a group's clients only read, so that reads continue while writers wait for a partitioned leader.
+// About half of the clients only read, so that reads continue while writers wait for a partitioned leader.
 //
 // If Options.With names compare-and-set or delete, a few further keys get that operation while they are empty, or are
 // emptied by it.
@@ -56,7 +56,7 @@ type register struct {
 	*keyedPhase
 	options   Options
 	roles     [][]history.Func // the kinds of operation that each client may issue, by Client.Slot
-	requests  []int            // how many each client has sent, by Client.Slot; only with Options.SharedKeys
+	requests  []int            // how many each client has sent, by Client.Slot; unused with Options.KeyPerClient
 	lastValue int64            // last value generated for a write
 }
 
@@ -74,12 +74,12 @@ var (
 
 func newRegister(o Options) *register {
 	r := &register{options: o, requests: make([]int, o.Clients)}
-	if o.SharedKeys {
-		r.assignRoles(o, o.Clients)
-	} else {
+	if o.KeyPerClient {
 		for _, size := range o.groupSizes() {
 			r.assignRoles(o, size)
 		}
+	} else {
+		r.assignRoles(o, o.Clients)
 	}
 
 	r.keyedPhase = newKeyed(o, func() keyGenerator {
@@ -91,7 +91,7 @@ func newRegister(o Options) *register {
 // Next gives the next request to a random free client.
 func (r *register) Next(v View) Next {
 	o := r.options
-	if !o.SharedKeys || len(v.Free) == 0 {
+	if o.KeyPerClient || len(v.Free) == 0 {
 		return r.keyedPhase.Next(v)
 	}
 
@@ -117,8 +117,8 @@ func (r *register) newValue() history.Value {
 // kinds of operation the client may issue, and appends the result to r.roles.
 //
 // Normally some clients only read, and the others only write (see isReader). If that would leave the key without
-// a reader or without a writer, all of its clients both read and write. With Options.SharedKeys, so does a node's only
-// client.
+// a reader or without a writer, all of its clients both read and write. If the clients share all keys, so does a node's
+// only client.
 func (r *register) assignRoles(o Options, size int) {
 	first, readers := len(r.roles), 0
 	for range size {
@@ -133,7 +133,7 @@ func (r *register) assignRoles(o Options, size int) {
 	lacksRole := readers == 0 || readers == size
 	for slot := first; slot < len(r.roles); slot++ {
 		isOnlyClient := slot < o.Nodes && slot+o.Nodes >= o.Clients
-		if lacksRole || o.SharedKeys && isOnlyClient {
+		if lacksRole || !o.KeyPerClient && isOnlyClient {
 			r.roles[slot] = readerWriter
 		}
 	}

@@ -63,6 +63,7 @@ func TestProcessesAreSequential(t *testing.T) {
 func TestAKeyEndsAtItsLimitAndNeverComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := anyOptions.Draw(t, "options")
+		o.KeyPerClient = true
 		s, _ := runMain(o, rapid.Uint64().Draw(t, "seed"))
 		counts, group := map[string]int{}, map[string]int{}
 		current := map[int]string{}
@@ -107,7 +108,7 @@ func TestReadersAndWritersCoverNodesAndKeys(t *testing.T) {
 	for clients := 1; clients <= 20; clients++ {
 		for nodes := 1; nodes <= 9; nodes++ {
 			for keys := 1; keys <= clients; keys++ {
-				check(Options{Clients: clients, Nodes: nodes, Keys: keys, OpsPerKey: 1})
+				check(Options{Clients: clients, Nodes: nodes, Keys: keys, OpsPerKey: 1, KeyPerClient: true})
 			}
 		}
 	}
@@ -116,7 +117,7 @@ func TestReadersAndWritersCoverNodesAndKeys(t *testing.T) {
 func TestAGroupOfTwoOrMoreKeepsSlotsThatOnlyRead(t *testing.T) {
 	for nodes := 1; nodes <= 9; nodes++ {
 		for size := 2; size <= 6; size++ {
-			for _, role := range newRegister(Options{Clients: 3 * size, Nodes: nodes, Keys: 3, OpsPerKey: 1}).roles {
+			for _, role := range newRegister(Options{Clients: 3 * size, Nodes: nodes, Keys: 3, OpsPerKey: 1, KeyPerClient: true}).roles {
 				require.NotEqual(t, readerWriter, role, "%d nodes, groups of %d", nodes, size)
 			}
 		}
@@ -147,6 +148,7 @@ func TestAGoodShareOfCompareAndSetsSwapsAndSomeAreRefused(t *testing.T) {
 	for _, clients := range []int{2, 10, 30} {
 		o := usual
 		o.Clients, o.Keys = clients, max(1, clients/5)
+		o.KeyPerClient = true
 		s := simulate(o, 1).spend(2 * time.Second).run(Register().Phases(o).Main)
 		tried, swapped := 0, 0
 		for _, op := range s.ops {
@@ -348,7 +350,7 @@ func TestEachNodeReadsAndWritesEachSharedKey(t *testing.T) {
 	}
 	for nodes := 1; nodes <= 9; nodes++ {
 		for _, skew := range []float64{0, 1} {
-			o := Options{Clients: 10, Nodes: nodes, Keys: 2, OpsPerKey: 10_000, Skew: skew, SharedKeys: true}
+			o := Options{Clients: 10, Nodes: nodes, Keys: 2, OpsPerKey: 10_000, Skew: skew}
 			s := simulate(o, 1).spend(200 * time.Millisecond).run(Register().Phases(o).Main)
 
 			asked := map[request]bool{}

@@ -46,20 +46,20 @@ func TestAReleasedDiagnosisKeepsItsLog(t *testing.T) {
 	require.JSONEq(t, string(stored), string(again))
 }
 
-// The scenario fails only if the packets of its delay arrive seconds after the healing, as they did in release 7.
-func TestAScenarioWithALongDelayFailsUntilItsBugIsFixed(t *testing.T) {
+// The scenario fails only if the packets of its delay arrive seconds after the healing, which they did under its rules. So
+// it passes although the store is broken.
+func TestAScenarioThatTheRulesHaveDisarmedConfirmsNoFix(t *testing.T) {
 	needsSimulation(t)
 	scenario, err := os.ReadFile("../../internal/dev/released/1079166e/long-delay.scenario.yaml")
 	require.NoError(t, err)
 	unpackRelease(t, archiveOf("2f1d6f80")) // for its store
 	t.Chdir("relay")
-	require.NoError(t, os.WriteFile("old.yaml", scenario, 0o644))
 
-	require.Contains(t, requireExit(t, cli.ExitInvalid, "replay", "old.yaml"), "this build has the failure")
+	// A later release that measured the scenario again gave it a version, and kept its rules.
+	for _, version := range []string{"", "version: fe179104\n"} {
+		require.NoError(t, os.WriteFile("old.yaml", append([]byte(version), scenario...), 0o644))
 
-	// The file has no version, so its rate counts only once it has been measured again.
-	unconfirmed := requireExit(t, cli.ExitUnknown, "replay", "old.yaml", "--set=defect=none")
-	require.Contains(t, strings.Join(strings.Fields(unconfirmed), " "), "senkei replay old.yaml --save")
-	requireExit(t, 0, "replay", "old.yaml", "--save", "old.yaml")
-	require.Contains(t, requireExit(t, 0, "replay", "old.yaml", "--set=defect=none"), "the fix is confirmed")
+		out := requireExit(t, cli.ExitUnknown, "replay", "old.yaml", "--seeds=5")
+		require.Contains(t, strings.Join(strings.Fields(out), " "), "under other rules")
+	}
 }

@@ -3,12 +3,13 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/internal/virtual/launch"
 	"senkei/nemesis"
 )
 
@@ -31,23 +32,25 @@ func TestAReleasedRunKeepsItsOmissionsAndDeviations(t *testing.T) {
 	require.Positive(t, skipped.To)
 }
 
-// In the first two runs, a read-only transaction or a dequeue from an empty queue has started a fault that waits for a
-// write. In the third, healing a long delay has released its packets.
-func TestReleasedSimulationsRepeatTheirHistories(t *testing.T) {
+func TestAReleasedSimulationIsReplayedByTheCurrentRules(t *testing.T) {
 	needsSimulation(t)
 	unpackRelease(t, archiveOf("2f1d6f80"))
 	t.Chdir("relay")
 
-	for _, run := range []harness.Dir{"runs/transactions", "runs/queue", "runs/long-delay"} {
-		t.Run(filepath.Base(string(run)), func(t *testing.T) {
-			record, err := launch.ReadRecord(run)
-			require.NoError(t, err)
-			if difference := record.Difference(launch.ThisMachine()); difference != "" {
-				t.Skip(difference)
-			}
+	out := requireExit(t, 0, "replay", "runs/queue")
+	require.Contains(t, out, "The seed ran differently")
+	require.Contains(t, out, "recorded under other rules")
+}
 
-			requireExit(t, 0, "replay", string(run))
-			require.Equal(t, lines(t, run.History()), lines(t, harness.Dir("store/latest").History()))
-		})
+func TestAFailureUnderOtherRulesConfirmsAFixOnceItIsMeasuredAgain(t *testing.T) {
+	needsSimulation(t)
+	unpackRelease(t, archiveOf("2f1d6f80"))
+
+	for _, recorded := range []string{"runs/lost", "scenario.yaml"} {
+		out := requireExit(t, cli.ExitUnknown, "replay", recorded, "--set=defect=none")
+		require.Contains(t, strings.Join(strings.Fields(out), " "), "under other rules")
 	}
+
+	requireExit(t, 0, "replay", "scenario.yaml", "--save", "scenario.yaml")
+	require.Contains(t, requireExit(t, 0, "replay", "scenario.yaml", "--set=defect=none"), "the fix is confirmed")
 }

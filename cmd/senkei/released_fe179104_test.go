@@ -15,6 +15,8 @@ func TestAReleasedScenarioWithAVersionConfirmsAFix(t *testing.T) {
 	out := requireExit(t, 0, "replay", "scenario.yaml", "--set=defect=none")
 	require.Contains(t, out, "the fix is confirmed")
 	require.Contains(t, out, "Senkei fe179104 recorded this failure")
+
+	require.Contains(t, requireExit(t, 0, "replay", "runs/lost", "--set=defect=none"), "proves no fix")
 }
 
 func TestAReleasedPlanOfVersion2FailsAgain(t *testing.T) {

@@ -78,7 +78,7 @@ func (lc *lifecycle) watchForTakeover(op history.Op) {
 		}
 
 		e := &s.attempt.expiry
-		isNewUpdate := lc.service.wrote(op) && op.Start >= s.attempt.injected
+		isNewUpdate := op.Wrote() && op.Start >= s.attempt.injected
 		if isNewUpdate && !s.hasTarget(op.Node) {
 			e.othersServed = true
 		}
@@ -89,7 +89,7 @@ func (lc *lifecycle) watchForTakeover(op history.Op) {
 		}
 
 		// A store may accept writes until it notices the fault, and none afterwards. That does not keep a promise.
-		needsNewUpdate := s.testsPromise() && lc.service.version >= 1
+		needsNewUpdate := s.testsPromise()
 		if needsNewUpdate && !isNewUpdate {
 			continue
 		}

@@ -34,15 +34,6 @@ type service struct {
 	changes     int  // how many were acknowledged
 	noisy       bool // see Injector.SetNoisy
 	nodes       map[history.NodeID]nodeService
-	version     int // see Injector.SetVersion
-}
-
-// wrote reports whether op counts as an acknowledged write.
-func (s *service) wrote(op history.Op) bool {
-	if s.version == 0 {
-		return op.Changed()
-	}
-	return op.Wrote()
 }
 
 // nodeService describes the requests that one node has served.
@@ -57,7 +48,7 @@ type nodeService struct {
 
 func (s *service) observe(op history.Op) {
 	isRead := op.Outcome == history.OK && op.In.F == history.Read
-	if !isRead && !s.wrote(op) {
+	if !isRead && !op.Wrote() {
 		return
 	}
 	n, took := s.nodes[op.Node], op.End-op.Start

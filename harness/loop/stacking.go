@@ -20,16 +20,12 @@ func (lc *lifecycle) stacked(s *step) nemesis.Fault {
 		}
 	}
 
-	// Before version 2, the probe of a partition knew only of other partitions.
-	if _, isCut := s.attempt.fault.(nemesis.Partition); isCut && lc.service.version < 2 {
-		others = slices.DeleteFunc(others, func(f nemesis.Fault) bool { return len(f.Damage().Shaped) > 0 })
-	}
 	return nemesis.Stacked(s.attempt.fault, others)
 }
 
 // silences reports whether the other step may keep a node from answering, from which s cuts the clients off.
 func (lc *lifecycle) silences(other, s *step) bool {
-	return lc.service.version >= 2 && overlap(other.damagedNodes(), s.attempt.fault.Damage().Unasked)
+	return overlap(other.damagedNodes(), s.attempt.fault.Damage().Unasked)
 }
 
 // announceLinkChange tells the other faults on the links of s that those links are about to change.
@@ -53,10 +49,6 @@ func (lc *lifecycle) areLinksChanging(f nemesis.Fault) bool {
 
 // shareLink reports whether the faults a and b need to be coordinated.
 func (lc *lifecycle) shareLink(a, b nemesis.Fault) bool {
-	// Before version 2, the simulator of state machines did not coordinate cuts with packet faults.
-	if lc.service.version < 2 && lc.isSimulator() {
-		return overlap(a.Damage().Shaped, b.Damage().Shaped) || overlap(a.Damage().Links, b.Damage().Links)
-	}
 	return overlap(lc.probedLinks(a), lc.probedLinks(b))
 }
 
@@ -64,7 +56,7 @@ func (lc *lifecycle) shareLink(a, b nemesis.Fault) bool {
 func (lc *lifecycle) probedLinks(f nemesis.Fault) []cluster.Link {
 	damage := f.Damage()
 	links := slices.Concat(damage.Links, damage.Shaped)
-	if _, isReset := f.(nemesis.Reset); isReset && lc.service.version >= 2 {
+	if _, isReset := f.(nemesis.Reset); isReset {
 		for _, l := range damage.Shaped {
 			links = append(links, cluster.Link{From: l.To, To: l.From})
 		}

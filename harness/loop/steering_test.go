@@ -50,19 +50,16 @@ func TestADeadNodeDoesNotUseUpSparseWrites(t *testing.T) {
 func TestAPausedLeaderGetsAReadOnlyTransactionFirst(t *testing.T) {
 	const update, read history.Value = `[["append","k",1]]`, `[["r","k",null]]`
 	for name, test := range map[string]struct {
-		load    nemesis.Load
-		version int
-		want    []history.Value // two for the paused node, and one for another
+		load nemesis.Load
+		want []history.Value // two for the paused node, and one for another
 	}{
-		"under late reads":       {nemesis.LateReads, 2, []history.Value{read, update, update}},
-		"under reads":            {nemesis.ReadsOnly, 2, []history.Value{read, update, update}},
-		"without a load":         {"", 2, []history.Value{update, update, update}},
-		"in a stored simulation": {nemesis.LateReads, 1, []history.Value{update, update, update}},
+		"under late reads": {nemesis.LateReads, []history.Value{read, update, update}},
+		"under reads":      {nemesis.ReadsOnly, []history.Value{read, update, update}},
+		"without a load":   {"", []history.Value{update, update, update}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &watchedCluster{down: map[history.NodeID]bool{}}
 			inj := NewInjector(c, silentRecorder{}, nil, 1, func() history.NodeID { return "n2" })
-			inj.SetVersion(test.version)
 			pause := nemesis.Pause{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}
 			paused := &step{stage: inForce, attempt: &attempt{fault: pause, targets: pause.Targets.Names}}
 			paused.Fault, paused.Load = pause, test.load

@@ -32,6 +32,7 @@ type Failure struct {
 // NewFailure returns the Failure for a plan p that failed with outcome o. bug names the bug that was
 // planted in the node, if any, and version is Senkei's version.
 func NewFailure(p Plan, o Outcome, bug, version string) Failure {
+	p.Version = planVersion // the rules that gave o
 	return Failure{
 		Class: o.Class, Finding: o.Finding, Bug: bug, Version: version,
 		Go:   fmt.Sprintf("%s %s/%s", runtime.Version(), runtime.GOOS, runtime.GOARCH),

@@ -15,16 +15,12 @@ import (
 	"senkei/node/replica"
 )
 
-// A plan's version must be raised whenever its meaning changes. It is also the harness.Test.LoopVersion by which its
-// faults are played. A generated plan has planVersion, so that its seed keeps its course. One with a user's schedule has
-// the lowest version that can play it.
+// planVersion numbers the rules by which a plan is played. Raise it whenever the meaning of a plan changes. Every plan is
+// played by the current rules; see [Plan.HasOtherRules].
 //
-// Plans are stored in failure.json files, and files from earlier releases must stay readable (see
-// docs/compatibility.md). So the JSON names in this file must not change.
-const (
-	planVersion    = 1
-	planVersionMax = 2
-)
+// Plans are stored in failure.json files, which must stay readable (see docs/compatibility.md). So the JSON names in this
+// file must not change.
+const planVersion = 2
 
 // Plan is everything that a simulated run depends on, apart from the code. Times are nanoseconds since the run began,
 // as in time.Duration. Because times are absolute, removing one operation or fault does not move the others.
@@ -154,8 +150,8 @@ func (p Plan) Validate() error {
 	outside := func(d time.Duration) bool { return d < 0 || d > timeMax }
 	visitorsTooFast := s.Visitors.Count > 0 && s.Visitors.Every < time.Millisecond
 	switch {
-	case p.Version < planVersion || p.Version > planVersionMax:
-		return fmt.Errorf("version %d; this Senkei knows versions %d to %d", p.Version, planVersion, planVersionMax)
+	case p.Version < 1 || p.Version > planVersion:
+		return fmt.Errorf("version %d; this Senkei knows versions 1 to %d", p.Version, planVersion)
 	case len(p.Nodes) < 1 || len(p.Nodes) > nodesMax:
 		return fmt.Errorf("%d nodes, not 1 to %d", len(p.Nodes), nodesMax)
 	case p.Clients < 1 || p.Clients > clientsMax:

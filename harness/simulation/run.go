@@ -203,7 +203,6 @@ func newRunner(p Plan, w workloads.Workload, o Options) *runner {
 		return n
 	}
 	r.injector = loop.NewInjector(r.world, r.recorder, nemesis.Schedule(p.Faults), p.Seed, leader)
-	r.injector.SetVersion(p.Version)
 	r.interventions = &interventionTask{world: r.world, pending: p.Interventions, record: r.recordFault}
 	tasks := []loop.Task{&statusPoller{world: r.world, injector: r.injector}, r.injector, r.interventions}
 	if o.Reached != nil {

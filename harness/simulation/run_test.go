@@ -174,7 +174,7 @@ func TestADamagedPlanIsRefused(t *testing.T) {
 	valid := func() Plan { return planOf(t, 1, "standard") }
 	require.NoError(t, valid().Validate())
 	for name, damage := range map[string]func(*Plan){
-		"of another version":               func(p *Plan) { p.Version = planVersionMax + 1 },
+		"of another version":               func(p *Plan) { p.Version = planVersion + 1 },
 		"without nodes":                    func(p *Plan) { p.Nodes, p.Order = nil, nil },
 		"with a node twice":                func(p *Plan) { p.Nodes[1] = p.Nodes[0] },
 		"with an order of other nodes":     func(p *Plan) { p.Order[0] = "n9" },

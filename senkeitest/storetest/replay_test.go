@@ -23,7 +23,7 @@ func TestAScenarioFailsUntilItsBugIsFixed(t *testing.T) {
 	storetest.Replay(t, "testdata/unsynced.yaml", "defect=none")
 }
 
-func TestAScenarioWithoutAVersionConfirmsNoFix(t *testing.T) {
+func TestAnOutdatedScenarioConfirmsNoFix(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	t.Setenv("TMPDIR", t.TempDir()) // for the failed run
 
@@ -31,16 +31,19 @@ func TestAScenarioWithoutAVersionConfirmsNoFix(t *testing.T) {
 	require.NoError(t, err)
 	testdata, err := filepath.Abs("testdata")
 	require.NoError(t, err)
-	text := strings.NewReplacer("version: fe179104\n", "", "system: ", "system: "+testdata+"/").Replace(string(saved))
-	file := filepath.Join(t.TempDir(), "old.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 
-	broken := &failureLog{TB: t}
-	storetest.Replay(broken, file)
-	require.Contains(t, broken.text, "INVALID")
+	for _, missingLine := range []string{"version: fe179104\n", "  seeded_timers: true\n"} {
+		text := strings.NewReplacer(missingLine, "", "system: ", "system: "+testdata+"/").Replace(string(saved))
+		file := filepath.Join(t.TempDir(), "old.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 
-	fixed := &failureLog{TB: t}
-	storetest.Replay(fixed, file, "defect=none")
-	require.Contains(t, fixed.text, "UNKNOWN: no fix is confirmed")
-	require.Contains(t, fixed.text, "--save")
+		broken := &failureLog{TB: t}
+		storetest.Replay(broken, file)
+		require.Contains(t, broken.text, "INVALID", missingLine)
+
+		fixed := &failureLog{TB: t}
+		storetest.Replay(fixed, file, "defect=none")
+		require.Contains(t, fixed.text, "UNKNOWN: no fix is confirmed", missingLine)
+		require.Contains(t, fixed.text, "--save", missingLine)
+	}
 }

@@ -14,7 +14,6 @@ import (
 	"senkei/harness/systems/node"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 	"senkei/node/replica"
 	"senkei/workloads"
@@ -30,7 +29,7 @@ func newSceneTest(profile string, nodes int, length time.Duration) harness.Test 
 	test := harness.Test{
 		Name: "scenes", System: "node", Direct: true, Runtime: harness.Virtual, Workload: "register", Profile: profile,
 		Clients: 2 * nodes, Keys: 2, OpsPerKey: 400, Time: harness.Duration(length), OpTimeout: harness.Duration(2 * time.Second),
-		Seed: 1, LoopVersion: traits.LoopVersion,
+		Seed: 1,
 	}
 	for i := range nodes {
 		test.Nodes = append(test.Nodes, history.NodeID(fmt.Sprint("n", i+1)))
@@ -115,16 +114,13 @@ func TestTheDefaultRunPausesFurtherLeadersAfterTheBasics(t *testing.T) {
 	for _, c := range []struct {
 		name            string
 		electionTimeout time.Duration
-		loopVersion     int
 		want            int
 	}{
-		{"quick elections", 250 * time.Millisecond, traits.LoopVersion, 4},
-		{"slow elections", 4 * time.Second, traits.LoopVersion, 2},
-		{"a stored run of an earlier release", 250 * time.Millisecond, 0, 0},
+		{"quick elections", 250 * time.Millisecond, 4},
+		{"slow elections", 4 * time.Second, 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			test := newSceneTest(nemesis.DefaultMix, 3, 90*time.Second)
-			test.LoopVersion = c.loopVersion
 			_, played := playTest(t, test, c.electionTimeout)
 
 			want := slices.Concat(

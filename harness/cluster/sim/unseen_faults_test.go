@@ -16,9 +16,9 @@ import (
 
 func TestAFaultThatNobodySawIsNotTested(t *testing.T) {
 	// play runs a delay on the target's links, while n3 is isolated.
-	play := func(target string, dialect int) harness.Result {
+	play := func(target string, isWritten bool) harness.Result {
 		test := newSceneTest("", 3, 8*time.Second)
-		test.Dialect, test.Rate = dialect, 50
+		test.WrittenSchedule, test.Rate = isWritten, 50
 		profile := nemesis.Profile{Nodes: test.Nodes, Kinds: nemesis.Kinds(), Duration: time.Duration(test.Time)}
 		schedule, err := profile.ReadSchedule(strings.NewReader("- {at: 1s, for: 4s, fault: partition, targets: n3}\n"+
 			"- {at: 2s, for: 1s, fault: delay, delay: 20ms, targets: "+target+"}"), nil)
@@ -31,18 +31,18 @@ func TestAFaultThatNobodySawIsNotTested(t *testing.T) {
 		return slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == "delays" })
 	}
 
-	hidden := play("n3", nemesis.LatestDialect)
+	hidden := play("n3", true)
 	require.Equal(t, "unknown", hidden.Verdict)
 	require.Equal(t, checker.MoreSpacing, hidden.Checks.Remedy)
 	require.Equal(t, map[string]int{"partition": 1}, hidden.Faults)
 
-	visible := play("n2", nemesis.LatestDialect)
+	visible := play("n2", true)
 	require.Equal(t, "valid", visible.Verdict, visible.Reason)
 	require.Equal(t, map[string]int{"partition": 1, "delay": 1}, visible.Faults)
 	require.False(t, omitsDelays(visible))
 
-	// Without a dialect, nobody has written the faults, so they overlap by chance.
-	drawn := play("n3", 0)
+	// Faults that nobody has written overlap by chance.
+	drawn := play("n3", false)
 	require.Equal(t, "valid", drawn.Verdict, drawn.Reason)
 	require.Equal(t, map[string]int{"partition": 1}, drawn.Faults)
 	require.True(t, omitsDelays(drawn))

@@ -17,7 +17,7 @@ func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) harness.Simulated
 	test := harness.Test{
 		System: "node", Runtime: harness.Simulated, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
 		Time: harness.Duration(p.Safety), OpTimeout: harness.Duration(p.Settings.Client.OpTimeout), Seed: p.Seed,
-		Nemesis: o.Applied.Kinds(),
+		Nemesis: o.Applied.Kinds(), RulesVersion: harness.RulesVersion,
 	}
 	test.LivenessUnjudged = o.Counts.Unsettled > 0
 	switch {

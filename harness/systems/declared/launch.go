@@ -28,9 +28,6 @@ type Options struct {
 	// KeepPollConnections reuses the connections over which nodes are asked for their leader and their state. They are
 	// never closed, so this suits only a process that ends with the run.
 	KeepPollConnections bool
-	// IgnoreServerNames keeps a leader from being recognized by the name in a NATS server's greeting. Simulations that
-	// were stored without that rule need it.
-	IgnoreServerNames bool
 	// Trace, if not nil, is called with every request and its classified response.
 	Trace func(Exchange)
 	// Isolation is the isolation level that transactions request. See Description.Isolation.

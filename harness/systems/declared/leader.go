@@ -124,7 +124,7 @@ func (s *System) queryLeader(ctx context.Context, at cluster.Node) (name any, st
 
 	// NATS names its leader by server_name, which need not be the node's name. The answer comes from the leader, so
 	// only the greeting tells the name of the server that we asked.
-	if a.serverName != "" && !s.o.IgnoreServerNames {
+	if a.serverName != "" {
 		s.mu.Lock()
 		s.names[a.serverName] = at.ID
 		s.mu.Unlock()

@@ -120,13 +120,11 @@ func TestANATSLeaderIsKnownByItsServerName(t *testing.T) {
 	follower := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": natsServer(t, "js1-c1", answer)}}
 	leader := cluster.Node{ID: "n2", Ports: cluster.Ports{"client": natsServer(t, "js2-c1", answer)}}
 
-	for ignore, want := range map[bool]history.NodeID{false: "n2", true: ""} {
-		view := New(read(t, "like: nats"), Options{IgnoreServerNames: ignore}).(leaderSystem)
-		for _, at := range []cluster.Node{leader, follower} {
-			status, err := view.Status(t.Context(), at)
-			require.NoError(t, err)
-			require.Equal(t, want, status.Leader)
-			require.Equal(t, want == at.ID, status.Leads)
-		}
+	view := New(read(t, "like: nats"), Options{}).(leaderSystem)
+	for _, at := range []cluster.Node{leader, follower} {
+		status, err := view.Status(t.Context(), at)
+		require.NoError(t, err)
+		require.Equal(t, leader.ID, status.Leader)
+		require.Equal(t, at.ID == leader.ID, status.Leads)
 	}
 }

@@ -21,11 +21,12 @@ func OpenPlan(
 	spec.Faults = nemesis.Schedule(failed.Plan.Faults)
 
 	s := &Session{
-		Recording:   r,
-		Recorded:    &experiment.Run{Spec: spec, Dir: r.Dir, Digest: failed.Hash},
-		Loop:        &experiment.Loop{Runner: planRunner{failed.Plan, w, nodes}},
-		options:     o,
-		hasUserNode: failed.Node != "",
+		Recording:     r,
+		Recorded:      &experiment.Run{Spec: spec, Dir: r.Dir, Digest: failed.Hash},
+		Loop:          &experiment.Loop{Runner: planRunner{failed.Plan, w, nodes}},
+		options:       o,
+		hasUserNode:   failed.Node != "",
+		hasOtherRules: failed.Plan.HasOtherRules(),
 	}
 	if !s.hasUserNode && failed.Bug == r.Test.Bug {
 		s.bug = failed.Bug

@@ -57,8 +57,9 @@ type Session struct {
 	live      *runsetup.LiveRunner // of real nodes
 	violation reproduce.Violation  // of a run on real nodes
 
-	bug         string // see [proof.Trial.Bug]
-	hasUserNode bool   // the recording is a plan, and runs on a user's node
+	bug           string // see [proof.Trial.Bug]
+	hasUserNode   bool   // the recording is a plan, and runs on a user's node
+	hasOtherRules bool   // the recording is a plan; see simulation.Plan.HasOtherRules
 }
 
 // Open builds the store of a recording that is no plan. The caller must close the session.

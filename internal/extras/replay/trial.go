@@ -97,20 +97,23 @@ func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
 	if err := s.useCountsOfRun(t); err != nil {
 		return err
 	}
-	if s.hasUserNode {
-		s.tieBaselineToVersion(t)
+
+	// A plan depends on exact timing, so another version of Senkei may miss the bug on every seed. A fix of the reference
+	// store is itself a new version, so there only a change of the rules counts.
+	switch {
+	case s.hasUserNode:
+		s.tieBaseline(t, s.options.Version, cmp.Or(t.Before.Build, s.Recording.Test.Version))
+	case s.hasOtherRules:
+		s.tieBaseline(t, fmt.Sprint("rules ", harness.RulesVersion), t.Before.Build)
 	}
 
 	_, err := t.RepeatRecorded(ctx, s.Recorded) // the runs of a plan have no files to discard
 	return err
 }
 
-// tieBaselineToVersion makes t ignore a baseline that another version of Senkei measured. A plan depends on exact
-// timing, so another simulator may miss the bug on every seed. This cannot apply to the reference store, whose fix is
-// itself a new version.
-func (s *Session) tieBaselineToVersion(t *proof.Trial) {
-	measuredBy := cmp.Or(t.Before.Build, s.Recording.Test.Version) // earlier releases left Build empty
-	if t.Before.Found > 0 && measuredBy != s.options.Version {
+// tieBaseline makes t ignore its baseline unless measuredBy is the current simulator, and marks a new baseline with that.
+func (s *Session) tieBaseline(t *proof.Trial, current, measuredBy string) {
+	if t.Before.Found > 0 && measuredBy != current {
 		s.options.Aside("Another version of Senkei measured the stored rate. The plan may run differently now, so that rate does not count.")
 		t.Before = harness.Replays{}
 	}
@@ -120,7 +123,7 @@ func (s *Session) tieBaselineToVersion(t *proof.Trial) {
 		if baseline.Total() == 0 {
 			return nil // the other version can still use its baseline
 		}
-		baseline.Build = s.options.Version
+		baseline.Build = current
 		return save(spec, baseline)
 	}
 }
@@ -153,8 +156,7 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within ti
 	version := s.options.Version
 	switch {
 	case t.Before.Found == 0:
-	case kept.Version == "":
-		// Faults and rules have changed since scenarios had no version, so a pass may be due to Senkei and not to a fix.
+	case kept.IsOutdated():
 		t.Outdated, t.Before = t.Before, harness.Replays{}
 		t.MeasureCommand = measureCommand(r)
 	default:

@@ -69,32 +69,7 @@ func (c Config) applySchedule(p *simulation.Plan) (notes []string, _ error) {
 	}
 	p.Safety = time.Duration(t.Time)
 	p.Faults = simulation.Faults(faults)
-	if needsStackedProbes(faults) {
-		p.Version = stackedProbesVersion
-	}
 	return notes, nil
-}
-
-// stackedProbesVersion is the first version of a plan whose probes allow for faults of other kinds. Release 8 cannot replay
-// such a plan, so only a schedule that needs this version gets it.
-const stackedProbesVersion = 2
-
-// needsStackedProbes reports whether the schedule has a packet fault and a partition, or a cut of the clients and another
-// kind of fault. Steps may wait for events, so any two are taken to overlap.
-func needsStackedProbes(faults nemesis.Schedule) bool {
-	var cutsLinks, shapesLinks, cutsClients bool
-	for _, step := range faults {
-		switch step.Fault.(type) {
-		case nil:
-		case nemesis.Partition:
-			cutsLinks = true
-		case nemesis.Clients:
-			cutsClients = true
-		default:
-			shapesLinks = shapesLinks || slices.Contains(step.Fault.Needs(), cluster.CanTestLinks)
-		}
-	}
-	return (cutsLinks && shapesLinks) || (cutsClients && len(faults.Kinds()) > 1)
 }
 
 // checkSteps refuses the steps that a plan of the given length would ignore or misjudge.

@@ -25,8 +25,6 @@ type Clients struct {
 	Lag time.Duration
 	// OnVirtualTime is set if waiting costs nothing.
 	OnVirtualTime bool
-	// SkipsRereads leaves out [Probe.beginRereads], so that a simulation that was stored without them repeats exactly.
-	SkipsRereads bool
 }
 
 // timedOut reports whether the client gave up on op without any answer. Some clients do so a quarter early.

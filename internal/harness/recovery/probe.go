@@ -145,7 +145,7 @@ func (p *Probe) beginOldKeys(now time.Duration) {
 // writes only after a further update, and they would otherwise count as lost. These reads demand nothing.
 func (p *Probe) beginRereads(now time.Duration) {
 	b := p.baseline
-	if !p.hasStored || b.clients.SkipsRereads {
+	if !p.hasStored {
 		return
 	}
 	p.waitingUntil, p.suspects = now+oldKeysTime, 0

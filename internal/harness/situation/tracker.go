@@ -21,8 +21,6 @@ type Setup struct {
 // Tracker looks for situations in the events of a run, which it must get in the order of their times.
 type Tracker struct {
 	Setup
-	// Wrote is [history.Op.Wrote], unless a stored run is repeated: the situations decide which scenes are played.
-	Wrote func(history.Op) bool
 
 	seen   map[name]time.Duration // when each was first seen
 	basics basicsTracker
@@ -64,8 +62,8 @@ type catchUp struct {
 // NewTracker returns a Tracker that has seen nothing.
 func NewTracker(s Setup) *Tracker {
 	return &Tracker{
-		Setup: s, Wrote: history.Op.Wrote,
-		seen: map[name]time.Duration{}, basics: basicsTracker{missedWrites: map[history.NodeID]bool{}},
+		Setup: s,
+		seen:  map[name]time.Duration{}, basics: basicsTracker{missedWrites: map[history.NodeID]bool{}},
 		followers: map[history.NodeID]catchUp{}, snapshots: map[history.NodeID]uint64{},
 	}
 }
@@ -246,7 +244,7 @@ func (t *Tracker) AddOp(op history.Op, wasRepeated bool) {
 	}
 	switch {
 	case slices.Contains(f.side, op.Node):
-	case t.Wrote(op) && f.until == 0:
+	case op.Wrote() && f.until == 0:
 		f.servedAt = cmp.Or(f.servedAt, op.End)
 	case op.In.F.Looks() && op.Outcome == history.OK:
 		f.readAt = min(cmp.Or(f.readAt, op.Start), op.Start)

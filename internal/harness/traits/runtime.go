@@ -53,13 +53,3 @@ func Of(name string) Runtime {
 // SimulatesPrograms reports whether real programs run on a virtual clock. Waiting is then free, but every request costs
 // CPU time.
 func (r Runtime) SimulatesPrograms() bool { return r.VirtualClock && !r.InProcess }
-
-// LoopVersion is the harness.Test.LoopVersion of a new run. Raise it, and keep the former rule for lower values, whenever
-// the same answers of a store would lead to other requests or faults than before.
-//
-//   - Version 1 waits for real writes, which must follow the election if a majority has to serve. It then also leaves a
-//     lock that is held. It stops deletes that do not work.
-//   - Version 2 probes a fault by the sum of all that overlap it, and refills a queue after an unanswered dequeue. It
-//     pauses several leaders in a default run, and sends read-only transactions where a load asks for reads. A
-//     probe after the faults that got stuck still reads the workload's keys.
-const LoopVersion = 2

@@ -21,11 +21,11 @@ const inputVersion = 1
 // It lacks a spec's operations, because the run's history holds the same ones. It lacks the probe, because a replay
 // repeats the run from which the probe branched.
 type input struct {
-	Version       int          `json:"version"`
-	Test          harness.Test `json:"test"`
-	Faults        []job.Step   `json:"faults"`
-	Disks         bool         `json:"disks,omitempty"`
-	FollowsLeader bool         `json:"follows_leader,omitempty"`
+	Version       int                `json:"version"`
+	Test          harness.StoredTest `json:"test"`
+	Faults        []job.Step         `json:"faults"`
+	Disks         bool               `json:"disks,omitempty"`
+	FollowsLeader bool               `json:"follows_leader,omitempty"`
 }
 
 // Save stores s in the directory of its run, which must not have begun.
@@ -39,7 +39,10 @@ func (s Spec) Save(dir harness.Dir) error {
 	settings := s.Test.Settings()
 	settings.Defined = s.Faults.Definitions()
 
-	stored := input{Version: inputVersion, Test: settings, Faults: steps, Disks: s.Disks, FollowsLeader: s.FollowsLeader}
+	stored := input{
+		Version: inputVersion, Test: harness.StoredTest{Test: settings}, Faults: steps,
+		Disks: s.Disks, FollowsLeader: s.FollowsLeader,
+	}
 	return harness.WriteJSON(filepath.Join(string(dir), InputFile), stored)
 }
 
@@ -56,6 +59,6 @@ func ReadSpec(dir harness.Dir) (Spec, error) {
 		}
 
 		faults, err := job.DecodeSchedule(stored.Faults, stored.Test.Defined)
-		return Spec{Test: stored.Test, Faults: faults, Disks: stored.Disks, FollowsLeader: stored.FollowsLeader}, err
+		return Spec{Test: stored.Test.Migrate().Settings(), Faults: faults, Disks: stored.Disks, FollowsLeader: stored.FollowsLeader}, err
 	})
 }

@@ -23,7 +23,6 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/harness/compose/services"
 	"senkei/internal/harness/promise"
-	"senkei/internal/harness/traits"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -99,7 +98,7 @@ func (o *Options) plan(ctx context.Context, sys systems.System, on machine) (*Pl
 	return &Plan{Test: t, Workload: w, Schedule: schedule, Runtime: rt, RuntimeReason: reason, Notes: notes}, nil
 }
 
-// planRequests records in t which operations the clients send, and how they share the keys.
+// planRequests records in t which operations the clients send.
 func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.Workload) {
 	for _, f := range sys.MissingOptionalFuncs(w) {
 		if !slices.Contains(t.Without, f) {
@@ -108,13 +107,11 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 	}
 	t.With = sys.SupportedExtras(w)
 
-	// Under a weak promise, each client already reads and writes, and not every check can decide deletes. The simulator
-	// of state machines inspects the nodes itself, and its seeds must keep their runs.
+	// Under a weak promise, not every check can decide deletes. The simulator of state machines inspects the nodes itself.
 	isWeak := promise.Promise{Model: t.Promised}.IsWeak()
 	if isWeak || t.Runtime == harness.Simulated || w.Object != history.OnRegister {
 		return
 	}
-	t.SharedKeys = true
 
 	if o.HasDefaultWorkload && w.Name == workloads.Register().Name {
 		w.Extras = []history.Func{history.CAS, history.Delete}
@@ -150,8 +147,6 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t.Profile = nemesis.SceneID(t.Profile)
 	t.Started = time.Now().UTC()
 	t.Owner = owner.Self()
-	t.SeededTimers = true
-	t.LoopVersion = traits.LoopVersion
 	if o.Bug != "" {
 		t.Name += "-" + o.Bug
 	}
@@ -334,7 +329,7 @@ func (f *ScheduleText) Parse(
 	}
 
 	t.Nemesis = s.Kinds()
-	t.Dialect = nemesis.LatestDialect
+	t.WrittenSchedule = true
 	for i, note := range notes {
 		notes[i] = textfmt.Escape(filepath.Base(f.Path) + ": " + note)
 	}

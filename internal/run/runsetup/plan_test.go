@@ -45,8 +45,8 @@ func TestOnlyTheDefaultWorkloadTestsEmptyKeys(t *testing.T) {
 		return test
 	}
 
-	require.Equal(t, harness.Test{SharedKeys: true, With: []history.Func{history.CAS, history.Delete}}, plan(true, harness.Test{}))
-	require.Equal(t, harness.Test{SharedKeys: true}, plan(false, harness.Test{}))
+	require.Equal(t, harness.Test{With: []history.Func{history.CAS, history.Delete}}, plan(true, harness.Test{}))
+	require.Equal(t, harness.Test{}, plan(false, harness.Test{}))
 	for _, unchanged := range []harness.Test{{Promised: "causal"}, {Runtime: harness.Simulated}} {
 		require.Equal(t, unchanged, plan(true, unchanged))
 	}

@@ -58,8 +58,6 @@ type Options struct {
 	StartProgram func(declared.ProgramCommand) (declared.ProgramProcess, error)
 	// Progress receives a line of text whenever the startup advances. It may be nil.
 	Progress func(line string)
-	// IgnoreServerNames is [declared.Options.IgnoreServerNames].
-	IgnoreServerNames bool
 
 	oldData bool // see System.MayHoldOldData
 }

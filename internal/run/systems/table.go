@@ -77,7 +77,6 @@ func declaredOptions(e Executables, o Options, base declared.Options) declared.O
 		Binaries: e.Programs, Versions: e.Versions, Processes: o.Runtime == "local" || e.Pack, Isolation: o.Isolation,
 		OldData: o.oldData || base.OldData, Said: cmp.Or(base.Said, o.ClientLog), Waits: o.Progress,
 		Trace: base.Trace, KeepPollConnections: o.Runtime == virtual, StartProgram: o.StartProgram,
-		IgnoreServerNames: o.IgnoreServerNames,
 	}
 }
 

@@ -122,8 +122,6 @@ type Course struct {
 	Salt        uint64
 	Trace       bool // report stalled goroutines, and changes to files
 	TraceSteps  bool // report every step too
-
-	UnseededTimers bool // see world.Config
 }
 
 // Bell is a futex that all nodes of a world wait on for their turn, so that one call can wake several.

@@ -29,7 +29,6 @@ type simulatedCluster struct {
 	secrets *redact.Redactor
 	began   time.Duration // the world's time when the run's clock read zero
 
-	loopVersion    int  // see harness.Test.LoopVersion
 	isMisaddressed bool // see job.Outcome.Misaddressed
 }
 

@@ -33,8 +33,6 @@ type runtime struct {
 	disks   bool   // whether the nodes get fault-injecting disks
 	endRun  func()
 
-	keepsLongDelays bool // see job.KeepsLongDelays
-
 	cluster *simulatedCluster // nil until Start has made the world
 	stacks  string            // see job.Outcome.Stacks
 
@@ -51,8 +49,6 @@ func (r *runtime) Start(
 ) (cluster.Cluster, error) {
 	config := world.Config{Seed: r.job.Test.Seed, Date: r.job.Date, Inputs: r.job.Inputs, Dir: r.scratch}
 	config.SharedLocalhost = cluster.SharesLocalhost(sys)
-	config.UnseededTimers = !r.job.Test.SeededTimers
-	config.KeepsLongDelays = r.keepsLongDelays
 	if r.job.Probe != nil {
 		config.Probe = *r.job.Probe
 	}
@@ -61,7 +57,6 @@ func (r *runtime) Start(
 		return nil, err
 	}
 	c := &simulatedCluster{world: w, ids: ids, nodes: map[history.NodeID]*node{}, secrets: traits.SecretsOf(sys)}
-	c.loopVersion = r.job.Test.LoopVersion
 	r.cluster = c
 	go func() {
 		select {
@@ -126,7 +121,7 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		addrs[id] = live.Address{Harness: peers[id], Nodes: peers[id]}
 		n := &node{id: id, host: host, ports: peers[id], secrets: c.secrets}
 		n.awaitReady = func(ctx context.Context) error {
-			if n.isCutOffFromClients && c.loopVersion >= 2 {
+			if n.isCutOffFromClients {
 				time.Sleep(traits.UnseenStartTime)
 				return n.exitError(ctx)
 			}

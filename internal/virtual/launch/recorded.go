@@ -72,15 +72,14 @@ func plannedFaults(dir harness.Dir, t harness.Test) (nemesis.Schedule, error) {
 	for _, text := range t.Files { // the reference store has no description, so this is the schedule
 		run := nemesis.Profile{
 			Nodes: t.Nodes, Kinds: nemesis.Kinds(), Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
-			Dialect: max(t.Dialect, 1),
 		}
 		if faults, err := run.ReadSchedule(strings.NewReader(text), nil); err == nil {
 			return faults, nil
 		}
-		return nemesis.ReadSchedule(strings.NewReader(text), run.Kinds) // older releases accepted fractions
 	}
 
-	if strings.Contains(t.Replay, "--schedule") { // it was a pipe, or too large to keep
+	// The applied faults stand in for a schedule that is no longer accepted, was a pipe, or was too large to keep.
+	if len(t.Files) > 0 || strings.Contains(t.Replay, "--schedule") {
 		return dir.Schedule(nemesis.Kinds())
 	}
 	return harness.Plan(t, nemesis.Kinds(), offers)

@@ -2,6 +2,7 @@ package launch
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"senkei/harness"
 	"senkei/harness/expect"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 func TestTheExpectationsOfAnOldRunStayWithTheirSteps(t *testing.T) {
@@ -28,13 +28,15 @@ func TestTheExpectationsOfAnOldRunStayWithTheirSteps(t *testing.T) {
 	require.Empty(t, spec.Test.Expect)
 }
 
-func TestAStoredScheduleIsReadInTheDialectOfItsRun(t *testing.T) {
-	for dialect, want := range map[int]string{0: "kill", nemesis.LatestDialect: "restart"} {
-		s, err := plannedFaults("", harness.Test{
-			Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"}, Time: harness.Duration(time.Minute),
-			Dialect: dialect, Files: map[string]string{"steps.yaml": "- {at: 1s, action: pod-kill}"},
-		})
-		require.NoError(t, err)
-		require.Equal(t, []string{want}, s.Kinds())
-	}
+func TestTheAppliedFaultsStandInForAScheduleThatIsRefused(t *testing.T) {
+	dir := harness.Dir(t.TempDir())
+	applied := "- {at: 1s, for: 2s, fault: pause, targets: [n1]}\n"
+	require.NoError(t, os.WriteFile(filepath.Join(string(dir), "schedule.yaml"), []byte(applied), 0o644))
+
+	s, err := plannedFaults(dir, harness.Test{
+		Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"}, Time: harness.Duration(time.Minute),
+		Files: map[string]string{"steps.yaml": "- {at: 1s, fault: no-such-fault}"},
+	})
+	require.NoError(t, err)
+	require.Equal(t, []string{"pause"}, s.Kinds())
 }

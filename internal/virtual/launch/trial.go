@@ -23,7 +23,7 @@ const trialSeed = 1
 func (b *Build) Trial(ctx context.Context, system string, set []string, out io.Writer, verbose bool) (systems.TrialFindings, error) {
 	j, err := b.newJob(experiment.Spec{Test: harness.Test{
 		System: system, Set: set, Runtime: harness.Virtual, Seed: trialSeed, Nodes: systems.TrialNodes(b.system),
-		OpTimeout: harness.Duration(systems.TrialOpTimeout), SeededTimers: true,
+		OpTimeout: harness.Duration(systems.TrialOpTimeout),
 	}})
 	if err != nil {
 		return systems.TrialFindings{}, err

@@ -142,7 +142,6 @@ func (p *Process) publishCourse(horizon time.Duration) {
 	p.port.Course = abi.Course{
 		Step: w.trace.Steps, BranchAfter: probe.BranchAfter, Salt: probe.Salt,
 		Trace: traced, TraceSteps: p.trace.isStepKept || p.trace.isProfiled,
-		UnseededTimers: w.config.UnseededTimers,
 	}
 }
 

@@ -40,11 +40,6 @@ type Config struct {
 	StuckAfter time.Duration
 	// MemoryMiB is how much memory each process of a node may use, apart from mapped files. The default is 2048.
 	MemoryMiB int64
-	// UnseededTimers gives the functions of [time.AfterFunc] the same random numbers in every process. Runs of release 7 and
-	// earlier need that to repeat.
-	UnseededTimers bool
-	// KeepsLongDelays lets packets keep any delay when their link is restored, as in release 7 and earlier.
-	KeepsLongDelays bool
 	// Probe is an experiment on the run; see [World.Trace].
 	Probe trace.Probe
 }

@@ -9,6 +9,7 @@ settings:
   clients: 10
   direct: true
   keys: 2
+  loop_version: 2
   name: gostore-register
   nodes:
   - n1
@@ -20,8 +21,10 @@ settings:
   rate: 20
   recover: 1m0s
   runtime: virtual
+  seeded_timers: true
   set:
   - defect=unsynced
+  shared_keys: true
   system: ../../../cmd/senkei/testdata/gostore/gostore.yaml
   time: 9s
   without:

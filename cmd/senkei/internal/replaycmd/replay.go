@@ -37,6 +37,7 @@ type replayFlags struct {
 	seeds    string // empty for a plain replay
 	save     string
 	planRun  string        // names the plan, if that is in the directory of a run
+	planName string        // the operand that names the plan
 	planBug  string        // the built-in bug with which the plan was recorded
 	within   time.Duration // how long to shrink, or to play seeds; 0 leaves it to the kind of run
 	out      io.Writer     // for all output but JSON

@@ -27,12 +27,25 @@ func provesNothing(cmd *cobra.Command, run string) string {
 // recordMissedBug notes in the replay's directory that its store still has the recorded built-in bug. Every check of
 // that run is then unknown. plan is the plan that was replayed, or nil if the run had none.
 func recordMissedBug(dir harness.Dir, bug string, plan *simulation.Plan) error {
+	return addProblem(dir, "the replay missed the bug, which is still built in; "+adviseOnMissedBug(bug, plan))
+}
+
+// recordOtherRules notes in the replay's directory that the failure of the given run or plan was recorded under other
+// rules. Every check of the replay is then unknown.
+func recordOtherRules(dir harness.Dir, recorded string) error {
+	return addProblem(dir, fmt.Sprintf("the failure was recorded under other rules, so this pass confirms no fix; "+
+		"run `%s` on the build without the fix, or find the failure there again, and test the fix with that new run",
+		cmdline.Senkei("replay", recorded)))
+}
+
+// addProblem keeps the run in dir from being valid.
+func addProblem(dir harness.Dir, problem string) error {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return err
 	}
 
-	t.Problems = append(t.Problems, "the replay missed the bug, which is still built in; "+adviseOnMissedBug(bug, plan))
+	t.Problems = append(t.Problems, problem)
 	return dir.WriteTest(t)
 }
 

@@ -47,6 +47,7 @@ func (f *replayFlags) withPlan(
 		return cli.RerunWithBug(cmd, given.Bug, cmd.Flags().Args()...)
 	}
 	defer f.UserNode.Close()
+	f.planName = run.Name()
 	if run.Test.Runtime != "" {
 		f.planRun = run.Name()
 	}
@@ -145,17 +146,22 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 
 	hasSameBug := given.Bug != "" && given.Bug == f.planBug && given.Node == ""
 	hasMissedBug := hasMissed && hasSameRules && hasSameBug
-	if hasMissedBug {
-		if err := recordMissedBug(dir, given.Bug, &given.Plan); err != nil {
-			return err
-		}
+	hasOtherRules := given.Plan.HasOtherRules()
+	switch {
+	case hasMissedBug:
+		err = recordMissedBug(dir, given.Bug, &given.Plan)
+	case hasMissed && hasOtherRules:
+		err = recordOtherRules(dir, f.planName)
+	}
+	if err != nil {
+		return err
 	}
 
 	result, err := cli.CheckAfterRun(cmd, dir, f.Limits)
 	if err != nil {
 		return err
 	}
-	if hasMissed && !hasMissedBug {
+	if hasMissed && !hasMissedBug && !hasOtherRules {
 		result.Notes = append(result.Notes, provesNothing(cmd, f.planRun))
 	}
 	return cli.PrintResult(cmd, result, f.json)

@@ -187,7 +187,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	switch other := r.OtherExample(); {
 	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
 	case r.IsMeasurement && r.Before.Found > 0 && r.MeasureCommand != "" && run.Scenario != nil:
-		v.Add(verdict.RankEssential, "The file has no `version`, so it confirms no fix until it is saved with a new rate.")
+		v.Add(verdict.RankEssential, "The file's rate was measured under other rules, so it confirms no fix until it is saved with a new rate.")
 		v.AddCode(verdict.RankLink, "Save it", replayOnSameStore(cmd, run.Name()).Flag("save", run.Name()).String())
 	case r.IsMeasurement && r.Before.Found > 0:
 		addBaseline(v, r)
@@ -314,10 +314,10 @@ func (f *replayFlags) checkSave(run *recording.Recording) error {
 	return nil
 }
 
-// saveScenario writes the run's scenario to the file of --save, if its rate and the version that measured it are known.
+// saveScenario writes the run's scenario to the file of --save, if it has a rate that can confirm a fix.
 func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording) (saved bool, _ error) {
 	s, err := run.KeptScenario()
-	if err != nil || s == nil || s.Before.Found == 0 || s.Version == "" {
+	if err != nil || s == nil || s.Before.Found == 0 || s.IsOutdated() {
 		return false, err
 	}
 	if err := f.checkSave(run); err != nil { // again, because the trial may have taken minutes

@@ -31,17 +31,25 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 	hasStoppedFailing := !recorded.Result.Signature.IsZero() && again.Result.Signature.IsZero()
 
 	result := runcommand.Checked{Result: again.Result}
+	if isExact || !hasStoppedFailing {
+		return cli.PrintResult(cmd, result, f.json)
+	}
+
 	switch bug := s.Recording.RemainingBug(); {
-	case isExact || !hasStoppedFailing:
-	case bug == "":
-		result.Notes = append(result.Notes, provesNothing(cmd, string(recorded.Dir)))
+	case bug != "":
+		err = recordMissedBug(again.Dir, bug, nil)
+	case s.Recording.HasOtherRules():
+		err = recordOtherRules(again.Dir, string(recorded.Dir))
 	default:
-		if err := recordMissedBug(again.Dir, bug, nil); err != nil {
-			return err
-		}
-		if result, err = cli.CheckAfterRun(cmd, again.Dir, f.Limits); err != nil {
-			return err
-		}
+		result.Notes = append(result.Notes, provesNothing(cmd, string(recorded.Dir)))
+		return cli.PrintResult(cmd, result, f.json)
+	}
+	if err != nil {
+		return err
+	}
+
+	if result, err = cli.CheckAfterRun(cmd, again.Dir, f.Limits); err != nil {
+		return err
 	}
 	return cli.PrintResult(cmd, result, f.json)
 }
@@ -55,6 +63,9 @@ func (f *replayFlags) printCourse(s *replay.Session, digest string) (isExact boo
 		terminal.PrintLine(f.out, "The run repeated exactly: digest %s", digest)
 	default:
 		terminal.PrintLine(f.out, "The seed ran differently: digest %s, recorded was %s", digest, recorded.Digest)
+		if s.Recording.HasOtherRules() {
+			terminal.PrintLine(f.out, "It was recorded under other rules for the clients and the faults.")
+		}
 		if s.OtherMachine != "" {
 			terminal.PrintLine(f.out, "The machine may be the cause: %s.", s.OtherMachine)
 		}

@@ -118,8 +118,8 @@ func (r *Result) doubt() string {
 	case undecided > 0:
 		return textfmt.Count(undecided, "run") + " stayed undecided."
 	case r.IsOutdated():
-		return "The scenario has no `version`, so an earlier release measured its rate, under other rules. " +
-			"To measure it again, run this on the build without the fix: " + r.MeasureCommand
+		return "Another version of Senkei measured the scenario's rate, under other rules. " +
+			"On the build without the fix, find the failure again and save it, or measure it again with: " + r.MeasureCommand
 	case r.LacksAttack():
 		return cmp.Or(r.untriedPlaces, r.missingStep())
 	case r.Starves():

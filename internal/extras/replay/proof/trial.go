@@ -54,7 +54,7 @@ type Trial struct {
 	// Bug names the built-in bug of the recorded run, if this build has it too. No fix is then confirmed.
 	Bug string
 
-	// Outdated is a stored baseline that cannot confirm a fix, because an unknown version of Senkei measured it. It only
+	// Outdated is a stored baseline that cannot confirm a fix, because it was measured under other rules. It only
 	// says how many tries the failure may need. MeasureCommand is the command line that replaces it.
 	Outdated       harness.Replays
 	MeasureCommand string

@@ -85,6 +85,10 @@ func (r *Recording) Target() experiment.Target {
 // ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
 func (r *Recording) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
 
+// HasOtherRules reports whether the run was recorded under another [harness.RulesVersion] than the current one. It does
+// not apply to a plan or to the file of a scenario.
+func (r *Recording) HasOtherRules() bool { return r.Test.RulesVersion != harness.RulesVersion }
+
 // RemainingBug returns the run's built-in bug, unless the user has chosen another store or other settings. A replay
 // builds that bug in again, so its passes cannot be due to a fix.
 func (r *Recording) RemainingBug() string {

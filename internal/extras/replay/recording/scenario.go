@@ -34,10 +34,16 @@ import (
 type Scenario struct {
 	Failure string          // the signature
 	Before  harness.Replays // how often the failing build failed
-	Version string          // of the Senkei that measured Before; empty up to release 8
+	Version string          // of the Senkei that measured Before; it may be empty
 	Known   []string        // the signatures of other failures, which do not stand in the way of a fix
+	// RulesVersion is the [harness.RulesVersion] under which Before was measured.
+	RulesVersion int
 	experiment.Spec
 }
+
+// IsOutdated reports whether s.Before was measured under other rules than the current ones, or by an unknown version of
+// Senkei. A pass may then be due to Senkei, and not to a fix.
+func (s Scenario) IsOutdated() bool { return s.Version == "" || s.RulesVersion != harness.RulesVersion }
 
 const (
 	// ScenarioMark begins each scenario that Senkei writes.
@@ -50,14 +56,15 @@ const (
 
 // scenarioFile is the YAML of a scenario. Users commit these files, so the names must not change.
 type scenarioFile struct {
-	Failure  string          `yaml:"failure"`
-	Before   harness.Replays `yaml:"before"`
-	Version  string          `yaml:"version,omitempty"`
-	Checksum string          `yaml:"checksum,omitempty"` // of the load and the faults under which Before was measured
-	Known    []string        `yaml:"known,omitempty"`
-	Settings map[string]any  `yaml:"settings"` // as in test.json
-	Scenes   []scenarioScene `yaml:"scenes,omitempty"`
-	Faults   ast.Node        `yaml:"faults,omitempty"`
+	Failure      string          `yaml:"failure"`
+	Before       harness.Replays `yaml:"before"`
+	Version      string          `yaml:"version,omitempty"`
+	RulesVersion int             `yaml:"rules_version,omitempty"`
+	Checksum     string          `yaml:"checksum,omitempty"` // of the load and the faults under which Before was measured
+	Known        []string        `yaml:"known,omitempty"`
+	Settings     map[string]any  `yaml:"settings"` // as in test.json
+	Scenes       []scenarioScene `yaml:"scenes,omitempty"`
+	Faults       ast.Node        `yaml:"faults,omitempty"`
 }
 
 // scenarioScene holds the fields that the YAML of a scene's steps lacks.
@@ -91,7 +98,10 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 	if err != nil {
 		return err
 	}
-	file := scenarioFile{Failure: s.Failure, Before: s.Before, Version: s.Version, Known: s.Known, Settings: settings}
+	file := scenarioFile{
+		Failure: s.Failure, Before: s.Before, Version: s.Version, RulesVersion: s.RulesVersion, Known: s.Known,
+		Settings: settings,
+	}
 	for i, step := range s.Faults {
 		if step.Scene == "" {
 			continue
@@ -194,6 +204,9 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	if s.Test, err = parseSettings(file.Settings); err != nil {
 		return nil, fmt.Errorf("settings: %w", err)
 	}
+	s.RulesVersion = cmp.Or(file.RulesVersion, s.Test.RulesVersion) // a file without the field has its rules in its settings
+	s.Test.RulesVersion = 0
+
 	faults := ""
 	if file.Faults != nil {
 		// The blank lines make the positions in errors those of the file.
@@ -241,9 +254,12 @@ func parseSettings(settings map[string]any) (t harness.Test, _ error) {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&t); err != nil {
+	var stored harness.StoredTest
+	if err := decoder.Decode(&stored); err != nil {
 		return t, err
 	}
+
+	t = stored.Migrate()
 	if t.System == "" || t.Runtime == "" || len(t.Nodes) == 0 || !filepath.IsLocal(t.Name) {
 		return t, errors.New("they need a plain name, a system, a runtime and nodes")
 	}
@@ -336,10 +352,10 @@ func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays, v
 		return nil
 	}
 	if r.Scenario != nil {
-		r.Scenario.Before, r.Scenario.Version = before, version
+		r.Scenario.Before, r.Scenario.Version, r.Scenario.RulesVersion = before, version, harness.RulesVersion
 		return nil
 	}
 
-	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, Spec: spec}
+	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, RulesVersion: harness.RulesVersion, Spec: spec}
 	return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
 }

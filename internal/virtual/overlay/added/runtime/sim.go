@@ -145,7 +145,7 @@ func simAdopt(child, parent *g) {
 	// The runtime itself starts a timer's goroutine, and has no seeded stream to pass on. Nodes that draw their election
 	// timeouts there would all draw the same ones, and could split the vote for ever.
 	stream := &parent.simRand
-	if !parent.simUser && !SimCourse.UnseededTimers {
+	if !parent.simUser {
 		stream = &sim.timerRand
 	}
 	child.simRand = simDraw(stream)

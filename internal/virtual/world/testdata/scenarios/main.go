@@ -40,7 +40,7 @@ func main() {
 		seed := must(strconv.ParseUint(os.Args[3], 10, 64))
 		w = must(world.New(world.Config{
 			Seed: seed, Dir: os.Args[4], Inputs: userInputs(), StuckAfter: 2 * time.Second, MemoryMiB: 256,
-			Probe: probes[os.Args[2]], UnseededTimers: os.Args[2] == unseededTimers,
+			Probe: probes[os.Args[2]],
 		}))
 		time.AfterFunc(time.Hour, func() { log.Fatal("the scenario hangs") })
 		scenarios[os.Args[2]]()

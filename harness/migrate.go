@@ -1,0 +1,52 @@
+package harness
+
+import (
+	"slices"
+
+	"senkei/history"
+	"senkei/workloads"
+)
+
+// This file brings the settings and the outcome of a stored run into their current form, as they are read.
+
+// StoredTest decodes a [Test] that any release has stored, in test.json, input.json or a scenario. It has the fields that
+// Test lacks, so a decoder may refuse unknown ones.
+type StoredTest struct {
+	Test
+
+	// These three selected the rules by which the run was played.
+	LoopVersion  int  `json:"loop_version,omitempty"`
+	SeededTimers bool `json:"seeded_timers,omitempty"`
+	SharedKeys   bool `json:"shared_keys,omitempty"`
+	// Dialect was set for a run with a handwritten schedule.
+	Dialect int `json:"dialect,omitempty"`
+}
+
+// Migrate returns the test in its current form. It leaves a current test as it is.
+func (s StoredTest) Migrate() Test {
+	t := s.Test
+	t.WrittenSchedule = t.WrittenSchedule || s.Dialect > 0
+	if t.RulesVersion == 0 {
+		t.RulesVersion = s.inferRulesVersion()
+	}
+	return t
+}
+
+// inferRulesVersion returns the [RulesVersion] of a test that names none. That is 2 if each rule that bears on the run was
+// the one of version 2, and otherwise 1.
+func (s StoredTest) inferRulesVersion() int {
+	runtime := s.traits()
+	isOnRegisters := slices.ContainsFunc(workloads.All(), func(w workloads.Workload) bool {
+		return w.Name == s.Workload && w.Object == history.OnRegister
+	})
+
+	// Real nodes always got the latest loop, and only simulated programs have timers to seed. Under a weak promise, the
+	// clients of version 2 do not share their keys either.
+	hasOtherLoop := runtime.VirtualClock && s.LoopVersion < 2
+	hasOtherTimers := runtime.SimulatesPrograms() && !s.SeededTimers
+	hasOtherKeys := isOnRegisters && !s.SharedKeys && !s.guarantees().IsWeak()
+	if hasOtherLoop || hasOtherTimers || hasOtherKeys {
+		return 1
+	}
+	return 2
+}
