@@ -67,11 +67,6 @@ func (d Dir) ReadResult() (Result, error) {
 	if _, missing := os.Stat(d.Report()); missing == nil {
 		r.Report = d.Report()
 	}
-	t, _ := d.ReadTest() // a result can be shown without its test
-	if r.Notes == nil {  // earlier releases stored notes only with their checks
-		r.Notes = append(notesOf(r.Checks), t.problemNotes(r.Checks)...)
-	}
-	r.sortNotes(t)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Result{}, err
 	}
@@ -83,9 +78,8 @@ func (d Dir) ReadResult() (Result, error) {
 		return Result{}, fmt.Errorf("this is not the result of a run: %w; write it again with `%s`",
 			err, cmdline.Senkei("check", d))
 	}
-	if r.Signature.IsZero() && r.Checks.Status != checker.Valid {
-		d.signStored(&r)
-	}
+
+	d.migrateResult(&r)
 	return r, nil
 }
 

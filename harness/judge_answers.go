@@ -63,7 +63,7 @@ func noIdleNode(r Recorded) (checker.Property, error) {
 // for 1. Many correct stores keep only strings, and the description must then say so. Until it does, every read contradicts
 // the writes, so only the checks that need no values can accuse the store.
 func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *judge.History) (_ checker.Verdict, isExcused bool) {
-	if run.Status != checker.Invalid || !j.test.isDescribed() {
+	if run.Status != checker.Invalid || !j.test.Described {
 		return run, false
 	}
 	example, isQuoted := findQuotedValues(h.ByKey(), j.workload.Object == history.OnCounter)

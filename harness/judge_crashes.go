@@ -115,7 +115,7 @@ func (c crashCheck) verdict(faults []history.Span) checker.Verdict {
 // not handled it.
 func (c crashCheck) exitedOnAssertion(e nodelog.Error) bool {
 	endsInError := func(exit cluster.ExitError) bool {
-		return exit.Node == e.Node && !exit.Killed && lineOf(exit) == logline.Start(e.Line)
+		return exit.Node == e.Node && !exit.Killed && exit.Line == logline.Start(e.Line)
 	}
 	return e.Cause == stacktrace.Assertion && slices.ContainsFunc(c.Test.Recovery.Exits, endsInError)
 }

@@ -42,7 +42,7 @@ func (j *runJudge) descriptionHint(v checker.Verdict, h *judge.History) []string
 // The picture of v must be complete; see [judge.History.Illustrate].
 func (t Test) ruleHint(v checker.Verdict) []string {
 	core := checker.CoreOf(v.Evidence)
-	if core == nil || v.Status != checker.Invalid || !t.isDescribed() {
+	if core == nil || v.Status != checker.Invalid || !t.Described {
 		return nil
 	}
 
@@ -80,7 +80,7 @@ func holdsValue(result, written history.Value) bool {
 // checkCommand returns the command line that checks the user's description as t has used it, or "" if t has none.
 func (t Test) checkCommand() string {
 	isFile := slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(t.System))
-	if !isFile || !t.isDescribed() {
+	if !isFile || !t.Described {
 		return ""
 	}
 

@@ -195,7 +195,7 @@ func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
 	exits := map[history.NodeID]string{}
 	for _, exit := range slices.Backward(j.test.Recovery.Exits) {
 		if !exit.Killed {
-			exits[exit.Node] = lineOf(exit)
+			exits[exit.Node] = exit.Line
 		}
 	}
 	f.Deaths = j.logs().Deaths(ctx, exits, j.test.allowedLines())

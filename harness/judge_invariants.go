@@ -55,7 +55,7 @@ func (t Test) explainBrokenRule() checker.Verdict {
 	v := checker.Verdict{Status: checker.Invalid, Kind: brokenInvariant, Summary: headline}
 
 	when := ""
-	if t.BrokenAt > 0 { // earlier releases have the time within the message
+	if t.BrokenAt > 0 { // otherwise the message has the time, if it is known
 		when = " at " + facts.Seconds(time.Duration(t.BrokenAt))
 	}
 
@@ -95,4 +95,12 @@ func splitFinding(message string) (headline, details string) {
 		headline += " failed"
 	}
 	return headline, details
+}
+
+// brokenRule returns the violated invariant of a simulation.
+func (t Test) brokenRule() signature.BrokenRule {
+	if t.BrokenAt == 0 {
+		return signature.BrokenRule{Name: t.BrokenRule, Message: t.BrokenMessage, Reason: t.BrokenMessage}
+	}
+	return signature.NewBrokenRule(t.BrokenRule, t.BrokenMessage, time.Duration(t.BrokenAt))
 }

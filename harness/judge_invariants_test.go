@@ -52,7 +52,7 @@ func TestNoDesignFindingDeniesHarmOrNamesASourceFile(t *testing.T) {
 }
 
 func TestABrokenRuleOfAnEarlierReleaseKeepsItsTime(t *testing.T) {
-	v := Test{Broken: "leader completeness (I3): n2 lacks entry 7 (at 2s)"}.explainBrokenRule()
+	v := migrate(t, `"broken": "leader completeness (I3): n2 lacks entry 7 (at 2s)"`).explainBrokenRule()
 	require.Equal(t, "n2 lacks entry 7 (at 2s)", v.Summary)
 	require.Equal(t, "Invariant violated: leader completeness.", v.Reason)
 }

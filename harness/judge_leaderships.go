@@ -94,7 +94,7 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 		}
 
 		// Another store may start its terms again, or read its leader and its term at different moments.
-		isReference := t.System == "node" && !t.isDescribed()
+		isReference := t.System == "node" && !t.Described
 		pollsMin := 1
 		if !isReference {
 			seen, pollsMin = withRisingTerms(seen), 2

@@ -259,7 +259,7 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 // It applies only to a store with a YAML description, because the description's parsing rules may have
 // mistakes. The replies of Senkei's own node are always parsable.
 func repliesParsed(r Recorded) (checker.Property, error) {
-	if !r.Test.isDescribed() {
+	if !r.Test.Described {
 		return nil, nil
 	}
 	return asProperty(expect.Understood{})

@@ -1,14 +1,10 @@
 package harness
 
 import (
-	"maps"
-	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"senkei/checker"
-	"senkei/harness/expect"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/check/judge"
@@ -34,8 +30,6 @@ const (
 	// failuresMax bounds the failures of a run, because a message may vary in ways that no rule foresees.
 	failuresMax        = 12
 	failureReasonRunes = 400
-	// storedHistoryBytesMax bounds the history that is read to sign the result of an earlier release.
-	storedHistoryBytesMax = 16 << 20
 )
 
 // setFailures records the failures. isPartial says that the run ended early.
@@ -60,30 +54,6 @@ func (r *Result) setFailures(all Failures, isPartial bool) {
 func isUnfinished(v checker.Verdict) bool {
 	gaveUp := v.Remedy == checker.MoreTime || v.Remedy == checker.MoreMemory || v.Kind == checker.NoAnswer
 	return v.Status == checker.Unknown && gaveUp || slices.ContainsFunc(v.Parts, isUnfinished)
-}
-
-// formerKinds holds the kinds of the violations that earlier releases stored with only the name of their check.
-var formerKinds = map[string]checker.Kind{
-	"node logs":                forbiddenLine,
-	"store assertions":         assertions.Failed,
-	"Raft invariants":          brokenInvariant,
-	"service after the faults": expect.NoService,
-}
-
-// signStored derives the failures of a result that an earlier release wrote.
-func (d Dir) signStored(r *Result) {
-	t, _ := d.ReadTest() // the verdict alone gives a coarser signature
-	byKey := sync.OnceValue(func() map[string][]history.Op {
-		if info, err := os.Stat(d.History()); err != nil || info.Size() > storedHistoryBytesMax {
-			return nil
-		}
-		h, _ := history.ReadFile(d.History()) // likewise
-		return maps.Collect(h.ByKey())
-	})
-
-	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
-	d.sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil }, wrongAnswers{})
-	r.Signature, r.Failures = signed.Signature, signed.Failures
 }
 
 // signShortestProof signs r, and lets it explain the violation with the shortest proof among those that leave its

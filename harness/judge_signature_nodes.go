@@ -74,7 +74,7 @@ func (t Test) exitFailures(v checker.Verdict, logged []signature.NodeFailure) (a
 		f.Reason = exit.Text
 		f.Incidental = len(logged) > 0
 		if !exit.Killed {
-			f.Line = lineOf(exit)
+			f.Line = exit.Line
 			f.Signature.Place = signature.Normalize(f.Line, t.Nodes)
 		}
 		if len(logged) > 0 && nodelog.IsFatal(f.Line) { // the exit is only the end of a panic

@@ -1,9 +1,12 @@
 package harness
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"senkei/history"
+	"senkei/internal/base/logline"
 	"senkei/workloads"
 )
 
@@ -29,7 +32,46 @@ func (s StoredTest) Migrate() Test {
 	if t.RulesVersion == 0 {
 		t.RulesVersion = s.inferRulesVersion()
 	}
+
+	t.Replay = migrateCommand(t.Replay)
+	t.migrateTexts()
+	t.migrateNotes()
 	return t
+}
+
+// migrateTexts fills the fields whose facts were stored only within a text.
+func (t *Test) migrateTexts() {
+	// Only a description gave a run its promise.
+	t.Described = t.Described || t.Promise != ""
+
+	// The text reads "leader completeness (I3): n2 lacks entry 7 (at 2s)".
+	if t.BrokenRule == "" {
+		t.BrokenRule, t.BrokenMessage, _ = strings.Cut(t.Broken, ": ")
+	}
+
+	t.Recovery.Exits = slices.Clone(t.Recovery.Exits)
+	for i, exit := range t.Recovery.Exits {
+		t.Recovery.Exits[i].Line = cmp.Or(exit.Line, logline.Quoted(exit.Text))
+	}
+}
+
+// unmarkedRemarks are the remarks that were stored like warnings or problems.
+var unmarkedRemarks = []string{earlyStopText, "A replay of this run was the same, byte for byte."}
+
+// migrateNotes marks the remarks and the early stop of a test whose notes have no kinds.
+func (t *Test) migrateNotes() {
+	if len(t.NoteKinds) > 0 {
+		return
+	}
+
+	for _, text := range slices.Concat(t.Problems, t.Notes) {
+		if slices.Contains(unmarkedRemarks, text) && !slices.Contains(t.Remarks, text) {
+			t.Remarks = append(slices.Clip(t.Remarks), text)
+		}
+	}
+	if slices.Contains(t.Problems, earlyStopText) {
+		t.NoteKinds = []note{{Kind: earlyStopNote, Text: earlyStopText}}
+	}
 }
 
 // inferRulesVersion returns the [RulesVersion] of a test that names none. That is 2 if each rule that bears on the run was

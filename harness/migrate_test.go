@@ -3,8 +3,11 @@ package harness
 import (
 	"encoding/json"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/internal/check/signature"
 )
 
 // migrate returns the test whose JSON has the given fields.
@@ -36,4 +39,51 @@ func TestOnlyTheRulesThatBearOnARunDecideItsVersion(t *testing.T) {
 func TestADialectMeansAWrittenSchedule(t *testing.T) {
 	require.True(t, migrate(t, `"dialect": 2`).WrittenSchedule)
 	require.False(t, migrate(t, ``).WrittenSchedule)
+}
+
+func TestABrokenRuleIsSignedAlikeFromItsFieldsAndFromAnOldText(t *testing.T) {
+	old := migrate(t, `"broken": "no node panics: entry 7: torn (at 2.5s)"`)
+	reworded := Test{
+		Broken:     "reworded",
+		BrokenRule: signature.NoPanics, BrokenMessage: "entry 7: torn", BrokenAt: Duration(2500 * time.Millisecond),
+	}
+
+	failures := signature.OfRule(reworded.brokenRule(), nil)
+	require.Equal(t, "no node panics: entry N: torn", failures.First().String())
+	require.Equal(t, failures, signature.OfRule(old.brokenRule(), nil))
+}
+
+func TestTheRepliesOfADescribedStoreAreCheckedWithOrWithoutAPromise(t *testing.T) {
+	for _, test := range []Test{{Described: true}, migrate(t, `"promise": "from an earlier release"`)} {
+		property, err := repliesParsed(Recorded{Test: test})
+		require.NoError(t, err)
+		require.NotNil(t, property)
+	}
+
+	property, err := repliesParsed(Recorded{})
+	require.NoError(t, err)
+	require.Nil(t, property)
+}
+
+func TestAnEarlyStopIsKnownWithoutItsKind(t *testing.T) {
+	test := migrate(t, `"ended": "2026-01-01T00:00:00Z", "problems": ["the disk is slow", "`+earlyStopText+`"]`)
+	require.True(t, test.wasStopped())
+	require.Equal(t, []string{earlyStopText}, test.Remarks)
+	require.Equal(t, "the disk is slow", test.notes()[0].Text)
+}
+
+func TestStoredCommandsGetTheCurrentSpelling(t *testing.T) {
+	for stored, want := range map[string]string{
+		"senkei run --replay 'my  runs/1' --tries 3":          "senkei replay 'my  runs/1' --tries 3",
+		"senkei run --store=out --replay=runs/1":              "senkei replay runs/1 --results=out",
+		"senkei run store.yaml --runtime=virtual --time=5s":   "senkei run store.yaml --runtime=sim --time=5s",
+		"senkei run --runtime=virtual --system=store.yaml":    "senkei run --runtime=sim --system=store.yaml",
+		"senkei run --system node --runtime virtual --seed 1": "senkei run --system node --runtime sim --whole-program --seed 1",
+		"cd 'a b' && senkei sim --stop-at-first":              "cd 'a b' && senkei sim --fail-fast",
+		"senkei hunt --time 1m":                               "senkei hunt --budget 1m",
+		"senkei run --set 'args=x --store y'":                 "senkei run --set 'args=x --store y'",
+		"go test  -run TestStore --store x":                   "go test  -run TestStore --store x",
+	} {
+		require.Equal(t, want, migrateCommand(stored))
+	}
 }

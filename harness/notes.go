@@ -44,6 +44,9 @@ const (
 	remarkNote    noteKind = "remark"
 )
 
+// earlyStopText is the note of a run that [Test.FailFast] has ended.
+const earlyStopText = "the run was stopped at the first violation, so what is recorded is only its beginning"
+
 func (k noteKind) isProblem() bool { return k != warningNote && k != remarkNote }
 func (k noteKind) isRemark() bool  { return k == remarkNote || k == earlyStopNote }
 
@@ -142,4 +145,41 @@ func (r Result) Warnings() []string {
 // SearchWarnings is [Result.Warnings] for one run of many. It adds the omissions that no other run makes up for.
 func (r Result) SearchWarnings() []string {
 	return append(r.Warnings(), untested.SearchNotes(r.NotTested)...)
+}
+
+// notes returns the run's notes with their kinds. These are t.NoteKinds, unless only the lists of texts were written,
+// or those were edited. Each entry of Problems, Symptoms and Remarks then yields a note of that list's kind.
+func (t Test) notes() (all []note) {
+	lists := func(t Test) [][]string { return [][]string{t.Problems, t.Notes, t.Symptoms, t.Remarks} }
+	isUnedited := slices.EqualFunc(lists(t), lists(Test{}.withNotes(t.NoteKinds)), slices.Equal)
+	if len(t.NoteKinds) > 0 && isUnedited {
+		return t.NoteKinds
+	}
+
+	for _, text := range t.Problems {
+		problem := note{Kind: problemNote, Text: text, Exits: t.exitsIn(text, nil)}
+		if i := slices.IndexFunc(t.NoteKinds, func(n note) bool { return n.Text == text }); i >= 0 {
+			problem.Exits = t.NoteKinds[i].Exits // the edit was elsewhere
+		}
+		all = append(all, problem)
+	}
+	for _, text := range t.Symptoms {
+		all = append(all, note{Kind: symptomNote, Text: text})
+	}
+	for _, text := range t.Remarks {
+		all = append(all, note{Kind: remarkNote, Text: text})
+	}
+	return all
+}
+
+// isUntypedExit reports whether a note of the run's result says that a node exited, and has no kind that could tell.
+func (t Test) isUntypedExit(text string) bool {
+	isSource := func(n note) bool { return slices.Contains(splitStatements(n.Text), text) }
+	return t.parseExit(text) != "" && !slices.ContainsFunc(t.NoteKinds, isSource)
+}
+
+// wasStopped reports whether the run was interrupted, killed, or ended at its first violation.
+func (t Test) wasStopped() bool {
+	isEarlyStop := func(n note) bool { return n.Kind == earlyStopNote }
+	return t.Interrupted || t.Ended.IsZero() || slices.ContainsFunc(t.NoteKinds, isEarlyStop)
 }

@@ -78,7 +78,7 @@ func TestRewordingANoteChangesNoVerdict(t *testing.T) {
 		warningNote:   {checker.Valid, 1},
 		remarkNote:    {checker.Valid, 0},
 	} {
-		for _, text := range []string{"something happened", "n1 exited on its own", storedRemarks[0]} {
+		for _, text := range []string{"something happened", "n1 exited on its own", earlyStopText} {
 			test := storeNotes(t, Test{}, func(r *run) { r.note(kind, text) })
 			health, err := harnessHealth(Recorded{Test: test})
 			require.NoError(t, err)

@@ -163,3 +163,13 @@ func (t Test) problemNotes(v checker.Verdict) (notes []string) {
 func listsProblems(v checker.Verdict) bool {
 	return v.Kind == runHadProblems || v.Kind == checker.Interrupted || v.Remedy == checker.DataOnDisk
 }
+
+// parseExit returns the node whose exit a statement reports, or "". Such a statement begins with the node's name, and
+// contains " on its own". A runtime that returns no [cluster.ExitError] reports its exits in that way too.
+func (t Test) parseExit(statement string) history.NodeID {
+	node, message, _ := strings.Cut(strings.TrimSpace(statement), " ")
+	if !strings.Contains(message, " on its own") || !slices.Contains(t.Nodes, history.NodeID(node)) {
+		return ""
+	}
+	return history.NodeID(node)
+}

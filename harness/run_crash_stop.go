@@ -77,7 +77,7 @@ func givenFiles(sys cluster.System) []string {
 // the restart of a node that has kept nothing on its disk.
 func (j *runJudge) crashStopHint(v checker.Verdict, faults []history.Span) []string {
 	t := j.test
-	if v.Status != checker.Invalid || t.Crash == CrashStop || !t.isDescribed() {
+	if v.Status != checker.Invalid || t.Crash == CrashStop || !t.Described {
 		return nil
 	}
 

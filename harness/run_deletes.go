@@ -111,7 +111,7 @@ func (k *deletedKey) mayBeDeleted() bool { return k != nil && (k.isDeleted || k.
 // newDeleteTrial returns nil unless the run sends deletes that its user did not ask for to a described store.
 func (t Test) newDeleteTrial(p Parts) *deleteTrial {
 	addsDeletes := p.Workload.Name == workloads.Register().Name && slices.Contains(t.With, history.Delete)
-	if !addsDeletes || !t.isDescribed() {
+	if !addsDeletes || !t.Described {
 		return nil
 	}
 

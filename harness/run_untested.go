@@ -46,7 +46,7 @@ func (r *run) listOmissions(p Parts) []report.Omission {
 	faults, _ := anyFaults.faultProfile(nemesis.Kinds().With(t.Defined...), p.Runtime.Offers(p.System))
 
 	ended := untested.Run{
-		Setup: r.situations.Setup, IsDescribed: t.isDescribed(), PromisesMajority: t.MajorityServes && t.isDescribed(),
+		Setup: r.situations.Setup, IsDescribed: t.Described, PromisesMajority: t.MajorityServes && t.Described,
 		ComparesReplicas: t.Replicas || t.traits().ChecksInvariants, ReportsSnapshots: r.situations.ReportsLogs(),
 
 		Runtime: t.traits(), Faults: faults, Profile: t.Profile, HasSchedule: t.WrittenSchedule,

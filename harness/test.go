@@ -40,7 +40,7 @@ type Test struct {
 	System string `json:"system" part:"setting"`
 	// The system's own statement of its guarantees, as free text for people to read. It may be empty.
 	Promise string `json:"promise,omitempty" part:"setting"`
-	// Described is set if the system has a YAML description. In files written by older versions, only a Promise shows that.
+	// Described is set if the system has a YAML description.
 	Described bool `json:"described,omitempty" part:"setting"`
 	// The consistency model that the system promises, as named in package consistency. The run is checked
 	// against that model. If the field is empty or "none", the run is checked against the workload's own
@@ -299,8 +299,7 @@ type Test struct {
 	Fired []int `json:"fired,omitempty" part:"outcome"`
 	// If a simulation violated an invariant, this field describes the violation.
 	Broken string `json:"broken,omitempty" part:"outcome"`
-	// These fields hold the facts that Broken describes: the invariant's name, what violated it, and when. They are
-	// unset in files written by older versions.
+	// These fields hold the facts that Broken describes: the invariant's name, what violated it, and when.
 	BrokenRule    string   `json:"broken_rule,omitempty" part:"outcome"`
 	BrokenMessage string   `json:"broken_message,omitempty" part:"outcome"`
 	BrokenAt      Duration `json:"broken_at,omitzero" part:"outcome"`

@@ -29,6 +29,10 @@ func TestAReleasedInputIsReadWhole(t *testing.T) {
 
 		stored := readJSON[input](t, filepath.Join(run, "input.json"))
 		again := readJSON[input](t, filepath.Join(dir, "input.json"))
+		if stored.Test["dialect"] != nil {
+			delete(stored.Test, "dialect")
+			stored.Test["written_schedule"] = true
+		}
 		require.Subset(t, again.Test, stored.Test, run)
 		require.Equal(t, stored.Faults, again.Faults, run)
 		require.Equal(t, stored.Disks, again.Disks, run)

@@ -32,7 +32,7 @@ func TestAnOutdatedScenarioConfirmsNoFix(t *testing.T) {
 	testdata, err := filepath.Abs("testdata")
 	require.NoError(t, err)
 
-	for _, missingLine := range []string{"version: fe179104\n", "  seeded_timers: true\n"} {
+	for _, missingLine := range []string{"version: fe179104\n", "rules_version: 2\n"} {
 		text := strings.NewReplacer(missingLine, "", "system: ", "system: "+testdata+"/").Replace(string(saved))
 		file := filepath.Join(t.TempDir(), "old.yaml")
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o644))

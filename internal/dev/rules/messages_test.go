@@ -18,7 +18,8 @@ import (
 var mayReadText = map[string]string{
 	"internal/check/violation/stored_texts.go":   "files that record no targets",
 	"internal/check/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
-	"harness/stored_texts.go":                    "runs that record a fact only within a text",
+	"harness/migrate.go":                         "runs that record a fact only within a text",
+	"harness/problems.go: parseExit":             "runtimes that report an exit only as a text",
 	"harness/notes.go: Warnings":                 "a stored result marks its remarks by repeating them",
 	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",

@@ -64,7 +64,7 @@ var needsNoEntry = map[string]string{
 
 	"cmd/senkei/internal/verdict/result.go: levelsText":    passesOn,
 	"cmd/senkei/internal/verdict/text.go":                  passesOn,
-	"harness/dir.go: ReadResult":                           passesOn,
+	"harness/migrate_result.go: migrateResult":             passesOn,
 	"harness/judge_defined_faults.go: acceptedMaintenance": passesOn,
 	"harness/judge_result_files.go: writeFiles":            passesOn,
 	"internal/virtual/launch/run.go: newJob":               passesOn,

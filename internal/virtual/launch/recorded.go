@@ -58,7 +58,7 @@ func specOfJob(dir harness.Dir, record Record) (experiment.Spec, error) {
 	if err != nil {
 		return experiment.Spec{}, fmt.Errorf("%s: %w", dir.Simulation(), err)
 	}
-	return experiment.Spec{Test: record.Job.Test, Faults: faults}, nil
+	return experiment.Spec{Test: harness.StoredTest{Test: record.Job.Test}.Migrate(), Faults: faults}, nil
 }
 
 // plannedFaults reads or draws the schedule of a run of state machines again.

@@ -4,12 +4,13 @@ before:
   tries: 10
   found: 10
 version: fe179104
+rules_version: 2
 checksum: crc-e803492e
 settings:
   clients: 10
+  described: true
   direct: true
   keys: 2
-  loop_version: 2
   name: gostore-register
   nodes:
   - n1
@@ -21,10 +22,8 @@ settings:
   rate: 20
   recover: 1m0s
   runtime: virtual
-  seeded_timers: true
   set:
   - defect=unsynced
-  shared_keys: true
   system: ../../../cmd/senkei/testdata/gostore/gostore.yaml
   time: 9s
   without:

@@ -38,7 +38,7 @@ func TestAMistakeInAScenarioIsNamed(t *testing.T) {
 		`"klients"`:    {"clients:", "klients:"},
 		"--clients":    {"clients: 10", "clients: 0"},
 		"no step 2":    {"steps: [1]", "steps: [2]"},
-		"line 35":      {"targets: all", "targets: [n7]"},
+		"line 37":      {"targets: all", "targets: [n7]"},
 		"were edited":  {"power: true", "power: false"},
 		"no longer":    {"rate: 20", "rate: 1"},
 		"plain name":   {"name: gostore", "name: ../gostore"},
