@@ -113,7 +113,7 @@ clean: ## remove what was built; recorded runs stay
 .PHONY: play exercises explore
 
 play: ## write bin/senkei-play.html, a page on which you can watch a Raft cluster and break it (BUG=)
-	$(PROGRESS) bin/senkei-play.html go run ./harness/play/write bin/senkei-play.html $(BUG)
+	$(PROGRESS) bin/senkei-play.html go run ./internal/course/play/write bin/senkei-play.html $(BUG)
 	@echo "Open it in a browser, and press Space."
 
 exercises: build ## the course's three exercises, each with what must be observed

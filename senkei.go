@@ -33,7 +33,7 @@ var Dockerfile string
 //
 //go:embed go.mod go.sum Dockerfile README.md CONTRIBUTING.md *.go cmd/*/*.go cmd/senkei/internal/*/*.go
 //go:embed checker golden harness history machine nemesis node senkeitest simtest workloads
-//go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/virtual
+//go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/gosim
 //go:embed internal/dev/testdir internal/dev/testlevel internal/dev/testport
 //go:embed docs/*.md docs/*/*.md docs/*.yaml docs/exercises/*.yaml docs/course/histories/*.jsonl
 //go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func TestTheWorstPartDecides(t *testing.T) {

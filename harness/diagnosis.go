@@ -1,8 +1,8 @@
 package harness
 
 import (
-	"senkei/internal/check/diagnosis"
-	"senkei/internal/harness/rundir"
+	"senkei/harness/record/diagnosis"
+	"senkei/harness/record/rundir"
 )
 
 // WriteDiagnosis passes the texts in the result of "senkei why" through mask, and stores it with the run. The reports show

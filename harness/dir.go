@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 

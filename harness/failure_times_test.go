@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/timeline"
 	"senkei/history"
-	"senkei/internal/check/facts"
-	"senkei/internal/harness/timeline"
 	"senkei/nemesis"
 )
 

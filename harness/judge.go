@@ -9,15 +9,15 @@ import (
 	"syscall"
 
 	"senkei/checker"
-	"senkei/harness/loop"
+	"senkei/checker/linearizable/secondopinion"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/checker/violation"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/untested"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/output"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/check/secondopinion"
-	"senkei/internal/check/violation"
-	"senkei/internal/harness/untested"
 	"senkei/workloads"
 )
 
@@ -147,7 +147,7 @@ func (j *runJudge) needsWholeHistory() bool {
 	if j.Limits.Orders || j.Checks != nil || j.test.traits().InProcess {
 		return true
 	}
-	return judge.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, judge.NeedsWhole)
+	return parallel.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, parallel.NeedsWhole)
 }
 
 // write completes j.result, and writes the run's result and reports.
@@ -202,8 +202,8 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	}
 	var err error
 	if j.Annotate != nil {
-		share, stop := judge.WithTimeShare(ctx, 50) // the rest is for the report
-		share, release := judge.GuardMemory(share, lim)
+		share, stop := parallel.WithTimeShare(ctx, 50) // the rest is for the report
+		share, release := parallel.GuardMemory(share, lim)
 		err = j.Annotate(share, &r)
 		release()
 		stop()

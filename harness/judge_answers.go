@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/checker/parallel"
+	"senkei/harness/verdict/election"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/election"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/replicas"
 )
 
 // This file has the checks whose facts have two readings: the store is broken, or its description lacks a line. Each leaves
@@ -28,11 +28,11 @@ func misunderstood(reason string, remedy checker.Remedy) checker.Verdict {
 }
 
 // addAnswerCheck adds a verdict to the others if the answers in h, or those to the probe, were not understood well enough.
-func (j *runJudge) addAnswerCheck(others []checker.Verdict, h *judge.History) []checker.Verdict {
+func (j *runJudge) addAnswerCheck(others []checker.Verdict, h *parallel.History) []checker.Verdict {
 	reason := h.Evidence.Unreadable()
 	if reason == "" {
 		probe, _ := j.readProbe() // checkProbeAnswers reports an error
-		reason = judge.Hold(probe).Evidence.Unreadable()
+		reason = parallel.Hold(probe).Evidence.Unreadable()
 	}
 
 	// This verdict comes first, because other checks may only say that too few reads succeeded.
@@ -62,7 +62,7 @@ func noIdleNode(r Recorded) (checker.Property, error) {
 // excuseQuotedValues returns the verdict on a run whose store may have returned each value as a quoted string, such as "1"
 // for 1. Many correct stores keep only strings, and the description must then say so. Until it does, every read contradicts
 // the writes, so only the checks that need no values can accuse the store.
-func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *judge.History) (_ checker.Verdict, isExcused bool) {
+func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *parallel.History) (_ checker.Verdict, isExcused bool) {
 	if run.Status != checker.Invalid || !j.test.Described {
 		return run, false
 	}

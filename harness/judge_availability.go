@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/expect"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/changes"
+	"senkei/harness/verdict/promise"
 	"senkei/history"
-	"senkei/internal/check/changes"
-	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 

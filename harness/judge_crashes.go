@@ -12,11 +12,11 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/internal/stacktrace"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/logline"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/recovery"
-	"senkei/internal/harness/stacktrace"
 	"senkei/nemesis"
 )
 

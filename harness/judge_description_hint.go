@@ -6,17 +6,17 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/exchange"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/violation"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
 // can look just like a violation, but needs no fault. So the hint is given if v has a violation before the first fault,
 // or on a key that was first used after the last.
-func (j *runJudge) descriptionHint(v checker.Verdict, h *judge.History) []string {
+func (j *runJudge) descriptionHint(v checker.Verdict, h *parallel.History) []string {
 	command := j.test.checkCommand()
 	if command == "" {
 		return nil
@@ -39,7 +39,7 @@ func (j *runJudge) descriptionHint(v checker.Verdict, h *judge.History) []string
 }
 
 // ruleHint returns a note that names the rule by which a write counted as failed, if v shows that it took effect.
-// The picture of v must be complete; see [judge.History.Illustrate].
+// The picture of v must be complete; see [parallel.History.Illustrate].
 func (t Test) ruleHint(v checker.Verdict) []string {
 	core := checker.CoreOf(v.Evidence)
 	if core == nil || v.Status != checker.Invalid || !t.Described {

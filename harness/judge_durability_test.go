@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func TestLostWriteIsReportedBeforeStaleRead(t *testing.T) {

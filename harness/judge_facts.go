@@ -10,18 +10,18 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
+	"senkei/harness/record/nodedata"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/promise"
+	"senkei/harness/verdict/recovery"
+	"senkei/harness/verdict/replicas"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/facts"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/nodedata"
-	"senkei/internal/check/replicas"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/recovery"
-	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 
@@ -75,13 +75,13 @@ func (d Dir) logs(t Test) nodelog.Logs {
 }
 
 // gatherFacts returns the facts of a failed run. For any other, it removes the files that only a failure needs.
-func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *judge.History) *Facts {
+func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *parallel.History) *Facts {
 	t, files := j.test, j.dir.files()
 	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
 		j.discardEvidence(r.Checks.Status)
 		return nil
 	}
-	ctx, stop := judge.WithTimeShare(ctx, 30)
+	ctx, stop := parallel.WithTimeShare(ctx, 30)
 	defer stop()
 	f := facts.OfCore(checker.CoreOf(r.Checks.Evidence))
 	f.Lasting = t.lastingKinds()
@@ -168,7 +168,7 @@ func (j *runJudge) discardEvidence(status checker.Status) {
 }
 
 // addExchanges adds the raw requests to f's operations. It also restores those that the proof has cut down.
-func (j *runJudge) addExchanges(f *Facts, h *judge.History) {
+func (j *runJudge) addExchanges(f *Facts, h *parallel.History) {
 	lookup := h.Lookup()
 	var ops []history.Op
 	for i, o := range f.Operations {
@@ -202,7 +202,7 @@ func (j *runJudge) addDeaths(ctx context.Context, f *Facts, r Result) {
 }
 
 // windowOf dates a failure that has no operations as its proof. It returns nil if it cannot.
-func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *judge.History) *facts.Window {
+func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *parallel.History) *facts.Window {
 	var w facts.Window
 	switch {
 	case v.Kind == brokenInvariant, v.Kind == checker.DesignDiffers:
@@ -241,7 +241,7 @@ func (j *runJudge) firstForbiddenLine(ctx context.Context) time.Duration {
 }
 
 // wasFinal reports whether a node served no client after a death, and was down at the end.
-func (j *runJudge) wasFinal(d facts.Death, h *judge.History) bool {
+func (j *runJudge) wasFinal(d facts.Death, h *parallel.History) bool {
 	isServed := func(op history.Op) bool {
 		return op.Node == d.Node && op.Outcome == history.OK && op.Start > d.At && op.In.F != history.Follow
 	}

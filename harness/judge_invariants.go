@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/report"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/facts"
-	"senkei/internal/check/signature"
 )
 
 const invariantsProperty = "Raft invariants"

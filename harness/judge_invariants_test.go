@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/cluster/sim"
+	"senkei/internal/sim"
 )
 
 // brokenBy returns the test of a simulated run with the finding f.

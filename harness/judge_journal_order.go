@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/internal/check/diskloss"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/verdict/signature"
 )
 
 // This file decides whether a failure needs a power cut that the journals of ext4 and XFS prevent.

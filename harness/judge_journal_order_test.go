@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/diskloss"
-	"senkei/internal/check/signature"
 )
 
 func TestOnlyACutWithoutOrdinaryLossesIsUnordered(t *testing.T) {

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/expect"
 	"senkei/harness/report"
+	"senkei/harness/verdict/election"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/promise"
 	"senkei/history"
-	"senkei/internal/check/election"
-	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
 	"senkei/harness/report"
 	"senkei/harness/systems/declared"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 )

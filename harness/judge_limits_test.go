@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/history"
-	"senkei/internal/check/judge"
 	"senkei/internal/dev/testlevel"
 	"senkei/workloads"
 )
@@ -46,7 +46,7 @@ func TestLimitsHoldForEveryStageOfARun(t *testing.T) {
 	dir := drive(t, t.Context(), store, Test{Time: Duration(time.Second)}, Parts{}, nil)
 	for name, options := range stages {
 		t.Run(name+"/time", func(t *testing.T) {
-			ctx, cancel := judge.WithTimeLimit(t.Context(), 3*time.Second)
+			ctx, cancel := parallel.WithTimeLimit(t.Context(), 3*time.Second)
 			defer cancel()
 			r, err := JudgeWith(ctx, dir, workloads.Register(), options(func() { <-t.Context().Done() }))
 			require.NoError(t, err)
@@ -78,7 +78,7 @@ func TestLateReportIsAbandonedAndTheVerdictStands(t *testing.T) {
 	require.NoError(t, err)
 	defer writer.Close()
 
-	ctx, cancel := judge.WithTimeLimit(t.Context(), 3*time.Second)
+	ctx, cancel := parallel.WithTimeLimit(t.Context(), 3*time.Second)
 	defer cancel()
 	r, err := Judge(ctx, dir, workloads.Register(), nil, checker.Limits{})
 	require.NoError(t, err)

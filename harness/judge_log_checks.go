@@ -8,13 +8,13 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/internal/stacktrace"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/assertions"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/stacktrace"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 

@@ -13,11 +13,11 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict/assertions"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

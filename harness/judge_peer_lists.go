@@ -6,8 +6,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/verdict/assertions"
 )
 
 // startContext tells the runtime if no planned fault hits a link. It then needs no proxies, and can give all nodes the

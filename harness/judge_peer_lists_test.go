@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/internal/harness/recovery"
+	"senkei/harness/verdict/recovery"
 	"senkei/nemesis"
 )
 

@@ -10,19 +10,19 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/linearizable/secondopinion"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/checker/violation"
 	"senkei/harness/report"
 	"senkei/history"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/check/secondopinion"
-	"senkei/internal/check/violation"
 )
 
 // This file writes timeline.html, Porcupine's picture of one key.
 
 // writePorcupinePicture draws the key that the verdict is about, or else the busiest key. It removes the picture of an
 // earlier verdict if there is nothing to draw, or no time.
-func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, r Result, lim checker.Limits) error {
+func (j *runJudge) writePorcupinePicture(ctx context.Context, h *parallel.History, r Result, lim checker.Limits) error {
 	key := keyToDraw(h, r)
 	ops, err := h.Lookup()(key)
 	if err != nil {
@@ -48,7 +48,7 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *judge.History, 
 		return nil
 	}
 
-	ctx, stop := judge.WithTimeShare(ctx, 30)
+	ctx, stop := parallel.WithTimeShare(ctx, 30)
 	defer stop()
 	err = writePage(ctx, j.dir.Timeline(), func(w io.Writer) error {
 		var drawn bytes.Buffer
@@ -83,7 +83,7 @@ func (j *runJudge) excerpt(r Result, ops []history.Op, core *checker.Core) []his
 }
 
 // keyToDraw returns the key of the run's violation, or a key on which the checkers disagree, or the busiest key.
-func keyToDraw(h *judge.History, r Result) string {
+func keyToDraw(h *parallel.History, r Result) string {
 	if core := checker.CoreOf(r.Checks.Evidence); core != nil && slices.Contains(h.Keys(), core.Key) {
 		return cmp.Or(violation.Shown(core).Key, core.Key)
 	}

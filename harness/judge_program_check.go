@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/assertions"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/nodelog"
 )
 
 // failedProgramCheck is the kind of the verdict on a failed assertion or a forbidden line of a user's program.

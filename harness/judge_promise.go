@@ -8,12 +8,12 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/checker/converge"
 	"senkei/checker/isolation"
+	"senkei/checker/parallel"
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/promise"
 	"senkei/history"
-	"senkei/internal/check/converge"
-	"senkei/internal/check/judge"
-	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -155,7 +155,7 @@ func (t Test) origins(w workloads.Workload) checker.Property {
 }
 
 // promiseChecker returns a checker for the run's history h, and the workload's property p.
-func (t Test) promiseChecker(h *judge.History, p checker.Property) promise.Checker {
+func (t Test) promiseChecker(h *parallel.History, p checker.Property) promise.Checker {
 	c := promise.Checker{History: h, Promise: t.promiseFor(p), Nodes: t.survivingClientNodes(), Crashes: t.crashFinder()}
 	if t.AsksLeader && len(h.Leaders) > 0 { // clients read only from the last leader, so check only that node
 		c.Nodes = []history.NodeID{h.Leaders[len(h.Leaders)-1].Node}

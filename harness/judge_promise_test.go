@@ -8,8 +8,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // staleReadScript records a stale read, followed by the operations of more.

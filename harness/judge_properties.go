@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/runcheck"
 	"senkei/history"
-	"senkei/internal/harness/runcheck"
 	"senkei/nemesis"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"senkei/harness/expect"
-	"senkei/internal/harness/blame"
+	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

@@ -15,12 +15,12 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/promise"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/harness/blame"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/recovery"
 )
 
 // This file checks the answers that the store gave to the probe after the faults. The probe's operations are not part
@@ -35,12 +35,12 @@ const probeBatchOpsMax = 100_000
 // wrongAnswers holds the violations among the probe's answers. The zero value means that there are none.
 type wrongAnswers struct {
 	verdicts []checker.Verdict
-	extended *judge.History // the history to which they refer
+	extended *parallel.History // the history to which they refer
 }
 
 // checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or were not all checked. It also sets
 // j.wrongAnswers. The store must have kept its promise in h itself.
-func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
+func (j *runJudge) checkProbeAnswers(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
 	probe, err := j.readProbe()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -55,7 +55,7 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 			return unprovedAnswers(err.Error())
 		}
 
-		held := judge.Hold(extended)
+		held := parallel.Hold(extended)
 		var violations []checker.Verdict
 		for _, v := range j.checkExtended(ctx, held, lim) {
 			if v.Status == checker.Invalid {
@@ -76,7 +76,7 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *judge.History, lim 
 func (j *runJudge) probeName() string { return filepath.Base(j.dir.files().Probe()) }
 
 // reportWrongAnswers returns the verdict on the violations of an extended history, and sets j.wrongAnswers.
-func (j *runJudge) reportWrongAnswers(violations []checker.Verdict, held *judge.History) []checker.Verdict {
+func (j *runJudge) reportWrongAnswers(violations []checker.Verdict, held *parallel.History) []checker.Verdict {
 	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, j.probeName())
 	if !isBuiltIn(j.workload) {
 		return unprovedAnswers(reason + " " + blame.OwnWorkload + ".")
@@ -105,7 +105,7 @@ func (j *runJudge) probeLookup() func(key string) []history.Op {
 
 // extendWithProbe yields the operations of the probe, after those of h on the same keys. Each of the probe's keys is in
 // exactly one of the histories.
-func (j *runJudge) extendWithProbe(h *judge.History, probe history.History) iter.Seq2[history.History, error] {
+func (j *runJudge) extendWithProbe(h *parallel.History, probe history.History) iter.Seq2[history.History, error] {
 	// A weak model relates the keys to each other, so it needs them together.
 	isBatched := !h.InMemory() && !j.test.guarantees().IsWeak()
 
@@ -134,7 +134,7 @@ func (j *runJudge) extendWithProbe(h *judge.History, probe history.History) iter
 }
 
 // joinOps returns a history in which the later operations, which are the probe's, follow the earlier ones of h.
-func (j *runJudge) joinOps(h *judge.History, earlier, later []history.Op) history.History {
+func (j *runJudge) joinOps(h *parallel.History, earlier, later []history.Op) history.History {
 	// The probe's file counts its events from 0 again.
 	offset := positionAfter(earlier, h.Faults)
 	nameClient := history.NameClients(j.test.Clients, len(j.test.clientNodes()))
@@ -175,7 +175,7 @@ func positionAfter(ops []history.Op, faults []history.Span) (next int) {
 
 // checkExtended applies those checks of the run that need no final reads to the extended history. It returns no verdict that
 // is unknown only for a lack of evidence, since the history has given that.
-func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, lim checker.Limits) (all []checker.Verdict) {
+func (j *runJudge) checkExtended(ctx context.Context, extended *parallel.History, lim checker.Limits) (all []checker.Verdict) {
 	p := j.workload.Property
 	promised := j.test.promiseChecker(extended, p)
 	lim.Orders = false
@@ -218,8 +218,8 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *judge.History, l
 }
 
 // checkWeakModel checks the extended history against the weak model that the store promises.
-func (j *runJudge) checkWeakModel(ctx context.Context, extended *judge.History, lim checker.Limits) checker.Verdict {
-	p, sessions := j.workload.Property, judge.Hold(withOneNodePerSession(extended.History))
+func (j *runJudge) checkWeakModel(ctx context.Context, extended *parallel.History, lim checker.Limits) checker.Verdict {
+	p, sessions := j.workload.Property, parallel.Hold(withOneNodePerSession(extended.History))
 	promised := j.test.promiseChecker(sessions, p)
 	strict, _ := promised.CheckProperty(ctx, p, lim)
 

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/history"
-	"senkei/internal/check/judge"
 	"senkei/internal/dev/testlevel"
 	"senkei/workloads"
 )
@@ -49,7 +49,7 @@ func TestTheProbeIsCheckedAfterAHistoryOfAnyLength(t *testing.T) {
 			h.Ops, next = append(h.Ops, read), next+2
 		}
 
-		long, err := judge.Spill(func(put func(*history.Op) error) (history.History, error) {
+		long, err := parallel.Spill(func(put func(*history.Op) error) (history.History, error) {
 			for i := range h.Ops {
 				require.NoError(t, put(&h.Ops[i]))
 			}
@@ -88,7 +88,7 @@ func TestAProbeThatIsNotCheckedInTimeIsUnknown(t *testing.T) {
 
 	ctx, cancel := context.WithDeadline(t.Context(), time.Time{})
 	defer cancel()
-	verdicts := j.checkProbeAnswers(ctx, judge.Hold(h), checker.Limits{})
+	verdicts := j.checkProbeAnswers(ctx, parallel.Hold(h), checker.Limits{})
 	require.Len(t, verdicts, 1)
 	require.Equal(t, checker.Unknown, verdicts[0].Status)
 	require.Equal(t, checker.MoreTime, verdicts[0].Remedy)

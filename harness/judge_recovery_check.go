@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/blame"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/recovery"
 	"senkei/workloads"
 )
 

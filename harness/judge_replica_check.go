@@ -6,10 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/replicas"
-	"senkei/internal/harness/rundir"
 	"senkei/nemesis"
 )
 

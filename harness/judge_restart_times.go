@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
 	"senkei/harness/report"
+	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/promise"
 	"senkei/history"
-	"senkei/internal/harness/blame"
-	"senkei/internal/harness/promise"
 	"senkei/nemesis"
 )
 

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/harness/record/nodelog"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/harness/nodelog"
 )
 
 // This file writes the outputs of Judge: result.json, the bug report, the report and the timeline.
@@ -25,7 +25,7 @@ import (
 //
 // The verdict is saved first, because the pages are large and may not fit on the disk. If the budget runs out
 // before the report is made, the verdict stands, and gets a note.
-func (j *runJudge) writeFiles(ctx context.Context, h *judge.History, r *Result, lim checker.Limits) error {
+func (j *runJudge) writeFiles(ctx context.Context, h *parallel.History, r *Result, lim checker.Limits) error {
 	d := j.dir
 	if err := WriteJSON(d.files().Result(), r); err != nil {
 		return err
@@ -56,7 +56,7 @@ func (d Dir) writeBugReport(ctx context.Context, r Result) {
 	if r.Checks.Status != checker.Invalid {
 		return
 	}
-	share, stop := judge.WithTimeShare(ctx, 30)
+	share, stop := parallel.WithTimeShare(ctx, 30)
 	defer stop()
 	_ = writePage(share, d.BugReport(), func(w io.Writer) error {
 		text, err := r.Markdown(d)
@@ -80,7 +80,7 @@ func writePage(ctx context.Context, path string, draw func(io.Writer) error) err
 	return WriteFile(path, output.Bytes(page))
 }
 
-func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
+func (j *runJudge) drawReport(w io.Writer, h *parallel.History, r Result) error {
 	h.SampleAround(checker.CoreOf(r.Checks.Evidence))
 	content := buildReport(j.dir, j.test, h, r)
 	content.Figures, content.FuncNames = r.Figures, j.FuncNames
@@ -98,7 +98,7 @@ func (j *runJudge) drawReport(w io.Writer, h *judge.History, r Result) error {
 }
 
 // buildReport collects the content of a run's report, except for the leadership periods, the restarts and the trace.
-func buildReport(dir Dir, t Test, h *judge.History, r Result) report.Report {
+func buildReport(dir Dir, t Test, h *parallel.History, r Result) report.Report {
 	attached := t.Unquoted
 	if plan := dir.planPath(); t.traits().InProcess && plan != "" {
 		t.Replay = cmdline.Senkei("replay", plan).String()

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/linearizable/secondopinion"
+	"senkei/checker/parallel"
+	"senkei/harness/verdict/promise"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/secondopinion"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/promise"
 )
 
 // This file asks Porcupine for its verdict on each key of a run, and compares it with that of Senkei's checker.
@@ -68,7 +68,7 @@ type timeShared struct {
 
 // CheckKey implements checker.Keyed.
 func (p timeShared) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
-	ctx, stop := judge.WithTimeShare(ctx, p.percent)
+	ctx, stop := parallel.WithTimeShare(ctx, p.percent)
 	defer stop()
 	return p.Keyed.CheckKey(ctx, key, h, lim)
 }
@@ -100,7 +100,7 @@ func (j *runJudge) askPorcupine(
 		asked, limit = asked[:1], porcupineTimeMin
 	}
 
-	ctx, stopShare := judge.WithTimeShare(judge.WithoutGauge(ctx), porcupineCheckPercent)
+	ctx, stopShare := parallel.WithTimeShare(parallel.WithoutGauge(ctx), porcupineCheckPercent)
 	defer stopShare()
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
@@ -128,7 +128,7 @@ func (j *runJudge) askPorcupine(
 
 	// Every key gets the small budget before any gets the large one.
 	rounds := []keyBudget{
-		{min(judge.PorcupineBytesFirst, bytesMax), porcupineKeyPercentFirst},
+		{min(parallel.PorcupineBytesFirst, bytesMax), porcupineKeyPercentFirst},
 		{bytesMax, porcupineKeyPercentMax},
 	}
 	for _, budget := range rounds {
@@ -205,12 +205,12 @@ func (j *runJudge) settleDisputes(own checker.Verdict, disputed []string) (revis
 		text := fmt.Sprintf("%s accepts the history of key %s, but %s rejects it. That is a bug in one of them: "+
 			"please report it with %s, which holds the operations.",
 			accepts, checker.ListKeys([]string{part.Key}), rejects, j.dir.files().Disputed())
-		parts[i] = judge.Undecided(part.Property, part.Key, text)
+		parts[i] = parallel.Undecided(part.Property, part.Key, text)
 		parts[i].Kind = checkersDisagree
 		reason = cmp.Or(reason, text)
 	}
 
-	dispute = judge.Undecided(secondOpinionProperty, "", reason)
+	dispute = parallel.Undecided(secondOpinionProperty, "", reason)
 	dispute.Kind = checkersDisagree
 	return checker.MergeKeys(own.Property, parts...), dispute
 }
@@ -289,7 +289,7 @@ func countKeys(n, of int, noun string) string {
 
 // writeDisputed writes the operations of the disputed keys as a history file. If there are none, it removes the file
 // of an earlier verdict.
-func (j *runJudge) writeDisputed(h *judge.History, o *SecondOpinion) error {
+func (j *runJudge) writeDisputed(h *parallel.History, o *SecondOpinion) error {
 	path := j.dir.files().Disputed()
 	if o == nil || len(o.Disputed) == 0 {
 		_ = os.Remove(path) // there is rarely one

@@ -17,10 +17,10 @@ import (
 	"senkei/checker/models"
 	"senkei/checker/specs"
 	"senkei/harness"
-	"senkei/harness/browsertest"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
+	"senkei/internal/dev/browsertest"
+	"senkei/internal/run/tally"
 	"senkei/workloads"
 )
 

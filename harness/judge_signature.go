@@ -5,14 +5,14 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
+	"senkei/checker/violation"
+	"senkei/harness/verdict/assertions"
+	"senkei/harness/verdict/promise"
+	"senkei/harness/verdict/recovery"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/violation"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 
@@ -58,7 +58,7 @@ func isUnfinished(v checker.Verdict) bool {
 
 // signShortestProof signs r, and lets it explain the violation with the shortest proof among those that leave its
 // signatures as they are. Users keep signatures, and shrinking follows the first.
-func (j *runJudge) signShortestProof(r *Result, h *judge.History) {
+func (j *runJudge) signShortestProof(r *Result, h *parallel.History) {
 	j.dir.sign(r, j.test, h.Lookup(), j.wrongAnswers)
 
 	isSame := func(a, b signature.Failure) bool { return a.Entry() == b.Entry() && a.Former == b.Former }

@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/assertions"
+	"senkei/harness/verdict/recovery"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/recovery"
 )
 
 // This file lists the failures of a run's nodes. A verdict stops at the first panic or forbidden line, so the nodes'

@@ -9,9 +9,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/recovery"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/recovery"
 )
 
 // storedSignatures returns the signatures of a run that an earlier release has stored with these verdicts.

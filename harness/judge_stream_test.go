@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/pipeline"
 	"senkei/history/formats"
-	"senkei/internal/check/pipeline"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 	"senkei/workloads"

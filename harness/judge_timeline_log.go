@@ -8,15 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/parallel"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/timeline"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/diskloss"
-	"senkei/internal/check/facts"
-	"senkei/internal/check/judge"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/timeline"
-	"senkei/internal/harness/traits"
 )
 
 // This file fills timeline.log.
@@ -68,7 +68,7 @@ func excerptPeriod(f *facts.Facts, faults []history.Span, end time.Duration) (fr
 }
 
 // writeTimeline writes timeline.log, and puts an excerpt into f.
-func (j *runJudge) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *judge.History) error {
+func (j *runJudge) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *parallel.History) error {
 	from, to := excerptPeriod(f, run.Faults, h.Duration)
 	line := timeline.New(from, to)
 	addFaults(line, run, j.test.lastingKinds())
@@ -122,7 +122,7 @@ func addLeaders(line *timeline.Timeline, polls []facts.Poll) {
 }
 
 // addOperations adds each operation at its end.
-func addOperations(ctx context.Context, line *timeline.Timeline, f *facts.Facts, h *judge.History) {
+func addOperations(ctx context.Context, line *timeline.Timeline, f *facts.Facts, h *parallel.History) {
 	describe := func(op history.Op) string {
 		text := textfmt.Shorten(strings.TrimSpace(op.String()+" "+op.Err), 200)
 		return fmt.Sprintf("%s: %s, sent at %.6fs", op.Who(), text, op.Start.Seconds())

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/internal/harness/promise"
+	"senkei/harness/verdict/promise"
 	"senkei/nemesis"
 )
 

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/changes"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/checker/violation"
+	"senkei/harness/verdict/promise"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/check/changes"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/check/violation"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 
@@ -34,7 +34,7 @@ import (
 //  6. The history could hardly have shown a violation: no operation or no read succeeded, nobody read a set after an
 //     add, no poll of a log returned an entry, many answers were not understood, the store hardly served, or the
 //     compressed history lacks its end.
-//     [judge.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
+//     [parallel.Evidence.Missing] has the thresholds, which checkProperties and [pipeline.Run.Conclude] apply.
 //  7. An answer that counts as a result had no readable value (addAnswerCheck).
 //
 // Two histories that are not linearizable leave the run unknown too: that of a store which quotes each value
@@ -213,7 +213,7 @@ func (j *runJudge) addSecondOpinion(ctx context.Context, v *verdicts, store prom
 func (j *runJudge) checkWeakerModels(
 	ctx context.Context, r *pipeline.Result, basis checker.Verdict, lim checker.Limits,
 ) (err error) {
-	ctx, stop := judge.WithTimeShare(ctx, 50) // the rest is for the probe's answers
+	ctx, stop := parallel.WithTimeShare(ctx, 50) // the rest is for the probe's answers
 	defer stop()
 
 	// The store was allowed to lose its data in an outage, but the weaker models would count the loss as a violation.
@@ -226,7 +226,7 @@ func (j *runJudge) checkWeakerModels(
 
 // merge returns the verdict on the whole run. It first checks the answers that the store gave after the final reads,
 // unless they would only show a violation again.
-func (j *runJudge) merge(ctx context.Context, v verdicts, h *judge.History, lim checker.Limits) checker.Verdict {
+func (j *runJudge) merge(ctx context.Context, v verdicts, h *parallel.History, lim checker.Limits) checker.Verdict {
 	j.result.BrokenKeys = checker.BrokenKeys(v.promised)
 	all := append([]checker.Verdict{v.durability, v.promised}, v.others...)
 
@@ -260,7 +260,7 @@ func (t Test) infrastructureFailure() (unknown checker.Verdict, hasFailed bool) 
 var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
 
 // checkProperties returns the verdicts of the run's checks other than the workload's own property.
-func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim checker.Limits) []checker.Verdict {
+func (j *runJudge) checkProperties(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
 	var all []checker.Verdict
 	for _, p := range j.properties {
 		if j.byKey.Status == checker.Invalid {
@@ -285,9 +285,9 @@ func (j *runJudge) checkProperties(ctx context.Context, h *judge.History, lim ch
 	if j.Checks == nil {
 		return all
 	}
-	more, done := judge.Await(ctx, func() []checker.Verdict { return j.Checks(h.History) })
+	more, done := parallel.Await(ctx, func() []checker.Verdict { return j.Checks(h.History) })
 	if !done {
-		return append(all, judge.OutOfBudget(ctx, "further checks", ""))
+		return append(all, parallel.OutOfBudget(ctx, "further checks", ""))
 	}
 	return append(all, more...)
 }

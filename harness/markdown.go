@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
 )
 
 // Markdown summarizes a result for a pull request, a CI job or a bug report. dir is the directory of the run,
@@ -34,7 +34,7 @@ func (r Result) Markdown(dir Dir) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	p := buildReport(dir, t, judge.Hold(h), r)
+	p := buildReport(dir, t, parallel.Hold(h), r)
 	p.Activity = r.activity()
 	return report.Markdown(p) + dir.shrunkSection(), nil
 }

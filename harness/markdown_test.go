@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func TestMarkdownOfHistoryFileNamesNoRun(t *testing.T) {

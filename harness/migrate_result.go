@@ -6,10 +6,10 @@ import (
 	"sync"
 
 	"senkei/checker"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/assertions"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/assertions"
 )
 
 // storedHistoryBytesMax bounds the history that is read to sign the result of an earlier release.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 // migrate returns the test whose JSON has the given fields.

@@ -6,12 +6,12 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/internal/check/replicas"
-	"senkei/internal/check/signature"
-	"senkei/internal/harness/recovery"
-	"senkei/internal/harness/runcheck"
-	"senkei/internal/harness/untested"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/recovery"
+	"senkei/harness/verdict/replicas"
+	"senkei/harness/verdict/runcheck"
+	"senkei/harness/verdict/signature"
+	"senkei/harness/verdict/untested"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,

@@ -10,8 +10,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/internal/check/facts"
+	"senkei/harness/verdict/facts"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

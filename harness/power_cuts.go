@@ -2,9 +2,9 @@ package harness
 
 import (
 	"senkei/harness/cluster"
-	"senkei/internal/check/diskloss"
-	"senkei/internal/harness/rundir"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/rundir"
 )
 
 // savePowerCuts writes power-cuts.jsonl, if a node lost power.

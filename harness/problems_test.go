@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/dev/golden"
 )
 
 func TestExitSummaryListsEachNodeOnce(t *testing.T) {

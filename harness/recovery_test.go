@@ -13,9 +13,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/logline"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

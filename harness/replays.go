@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"senkei/checker"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/harness/rundir"
 )
 
 // Replays counts how often a run was replayed, and how many of the replays reproduced the violation.

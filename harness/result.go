@@ -3,8 +3,8 @@ package harness
 import (
 	"senkei/checker"
 	"senkei/checker/consistency"
-	"senkei/harness/loop"
 	"senkei/harness/report"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 )
 

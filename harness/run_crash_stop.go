@@ -5,11 +5,11 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/nodedata"
+	"senkei/harness/verdict/promise"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/nodedata"
-	"senkei/internal/harness/promise"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

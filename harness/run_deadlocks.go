@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/traits"
 )
 
 // This file looks for a deadlocked node where no request would show it. A client library that finds the leader by itself

@@ -8,10 +8,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
+	"senkei/internal/dev/golden"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

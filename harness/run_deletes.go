@@ -10,10 +10,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/loop"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 	"senkei/internal/base/exchange"
-	"senkei/internal/harness/traits"
 	"senkei/workloads"
 )
 

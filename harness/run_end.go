@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/harness/loop"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/traits"
 	"senkei/workloads"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/nodelog"
 	"senkei/internal/base/output"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/loop"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/harness/recovery"
 )
 
 const (

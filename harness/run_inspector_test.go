@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/internal/dev/golden"
 	"senkei/nemesis"
 )
 

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/harness/loop"
-	"senkei/internal/harness/rundir"
+	"senkei/harness/record/rundir"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 )
 

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/harness/loop"
 	"senkei/harness/report"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 )
 

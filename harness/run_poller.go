@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/harness/loop"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/recovery"
 )
 
 const (

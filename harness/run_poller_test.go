@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/loop"
+	"senkei/harness/record/nodelog"
+	"senkei/harness/record/rundir"
+	"senkei/harness/runner/loop"
 	"senkei/history"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/rundir"
 )
 
 // Snapshot is the state of a run, as shown in a progress display.

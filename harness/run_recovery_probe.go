@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/internal/harness/recovery"
+	"senkei/harness/verdict/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -14,9 +14,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

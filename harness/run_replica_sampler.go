@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict/replicas"
 	"senkei/history"
-	"senkei/internal/check/replicas"
-	"senkei/internal/harness/rundir"
-	"senkei/internal/harness/traits"
 )
 
 // This file asks the replicas for their index and hash during a run. judge_replica_check.go judges the answers.

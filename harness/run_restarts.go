@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/harness/recovery"
 	"senkei/nemesis"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/internal/openfiles"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/openfiles"
-	"senkei/internal/harness/traits"
 )
 
 // ErrRuntimeFailed means that [Run] ended early because a part of the runtime broke, such as the relay to Docker's

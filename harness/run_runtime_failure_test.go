@@ -13,8 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/internal/openfiles"
 	"senkei/history"
-	"senkei/internal/harness/openfiles"
 	"senkei/workloads"
 )
 

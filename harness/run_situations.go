@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/situation"
 	"senkei/history"
-	"senkei/internal/harness/situation"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

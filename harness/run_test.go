@@ -17,11 +17,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/errmark"
+	"senkei/internal/dev/golden"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

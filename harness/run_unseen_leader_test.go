@@ -9,7 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

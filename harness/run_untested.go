@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/record/nodelog"
 	"senkei/harness/report"
+	"senkei/harness/verdict/untested"
 	"senkei/history"
-	"senkei/internal/harness/nodelog"
-	"senkei/internal/harness/traits"
-	"senkei/internal/harness/untested"
 	"senkei/nemesis"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/replicas"
 	"senkei/history"
-	"senkei/internal/check/replicas"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

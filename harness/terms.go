@@ -3,7 +3,7 @@ package harness
 import (
 	"slices"
 
-	"senkei/harness/expect"
+	"senkei/harness/verdict/expect"
 	"senkei/history"
 )
 

@@ -8,13 +8,13 @@ import (
 
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
-	"senkei/harness/expect"
-	"senkei/harness/loop"
+	"senkei/harness/cluster/traits"
 	"senkei/harness/report"
+	"senkei/harness/runner/loop"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/recovery"
 	"senkei/history"
-	"senkei/internal/check/facts"
-	"senkei/internal/harness/recovery"
-	"senkei/internal/harness/traits"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/loop"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 )
 

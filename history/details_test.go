@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/history"
-	"senkei/history/edn"
+	"senkei/history/formats/edn"
 )
 
 func TestTargetsAndKindsOfErrorsSurviveEveryEncoding(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/historytest"
+	"senkei/internal/dev/golden"
 )
 
 func TestEqualListsHaveOneText(t *testing.T) {

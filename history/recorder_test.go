@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/historytest"
+	"senkei/internal/dev/golden"
 )
 
 func create(t require.TestingT, dir string) (*history.Recorder, string) {

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/instant"
+	"senkei/internal/dev/golden"
 )
 
 // timedHistory returns a write of 1, a write of 2 and a read. times gives the JSON time of each of

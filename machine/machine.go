@@ -22,7 +22,7 @@
 // simulator check the rules of Raft and aim faults at the leader.
 //
 // Use package simtest to run a node in "go test", and see examples/ for nodes to copy. To drive the simulator
-// directly, pass the node to package harness/simulation in Options.Node. The only Senkei package that machine
+// directly, pass the node to package internal/sim/simulation in Options.Node. The only Senkei package that machine
 // imports is history.
 package machine
 

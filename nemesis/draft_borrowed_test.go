@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 var borrowedSchedules = []string{

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func minuteOnFiveNodes() Profile {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/spelling"
+	"senkei/internal/base/spelling"
 )
 
 // This file lists the words that a handwritten schedule may use besides Senkei's own. Many come from Jepsen and Chaos

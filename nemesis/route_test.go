@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
+	"senkei/internal/dev/golden"
 )
 
 func TestDelayInTwoParts(t *testing.T) {

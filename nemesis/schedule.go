@@ -17,7 +17,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"senkei/harness/cluster"
-	"senkei/harness/schema"
+	"senkei/internal/base/schema"
 	"senkei/internal/base/yamlread"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"reflect"
 
-	"senkei/harness/schema"
+	"senkei/internal/base/schema"
 )
 
 // Schema returns a JSON schema for schedule files that use the fault kinds in t. Editors can use it to check

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/history"
-	"senkei/internal/check/judge"
 )
 
 // The author of a Go test cannot pass the flags of the senkei command, so these tables word the remedies anew.
@@ -26,7 +26,7 @@ const initialAdvice = "Objects begin empty, unless linearizable.Beginning gives 
 
 // describeError returns the failure message for an error that prevented a check.
 func describeError(err error) string {
-	if errors.Is(err, judge.ErrCheckTimeout) {
+	if errors.Is(err, parallel.ErrCheckTimeout) {
 		return "the time ran out before the history was read; check a shorter history"
 	}
 	if _, ok := errors.AsType[*history.LineError](err); ok { // its remedy may be a flag for parsing

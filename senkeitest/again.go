@@ -8,15 +8,15 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/checker/model"
+	"senkei/checker/parallel"
 	"senkei/checker/specs"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/check/judge"
 )
 
 // howToCheckAgain tells the user how to check the history h, which is stored at path, against p again. It
 // offers a "senkei check" command only if that command can check the same property.
-func howToCheckAgain(p checker.Property, h *judge.History, path string) string {
+func howToCheckAgain(p checker.Property, h *parallel.History, path string) string {
 	const function = "senkeitest.CheckFile"
 	command := cmdline.Senkei("check", path)
 	if level, ok := isolation.LevelOf(p); ok {
@@ -36,7 +36,7 @@ type modelProperty interface {
 
 // builtinModelID finds the value of --model that makes "senkei check" equivalent to the property p, at least for
 // the history h. It returns false if there is none.
-func builtinModelID(p checker.Property, h *judge.History) (string, bool) {
+func builtinModelID(p checker.Property, h *parallel.History) (string, bool) {
 	own, ok := p.(modelProperty)
 	if !ok {
 		return "", false

@@ -11,11 +11,11 @@ import (
 	"testing"
 
 	"senkei/checker"
+	"senkei/checker/pipeline"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/pipeline"
 )
 
 // describeFailure writes the HTML report of a failed check, and returns the failure message. path names the

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 	"senkei/senkeitest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/pipeline"
 	"senkei/history"
-	"senkei/internal/check/pipeline"
 )
 
 // CheckTime is the default time limit of a check. If the test has a deadline (go test -timeout),

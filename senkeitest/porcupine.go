@@ -11,12 +11,12 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"senkei/checker"
-	"senkei/internal/check/blackbox"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/modelreport"
+	"senkei/checker/blackbox"
+	"senkei/checker/parallel"
+	"senkei/senkeitest/internal/modelreport"
 )
 
-// This file checks a porcupine.Model and its history with Senkei's own checker (internal/check/blackbox). The Check
+// This file checks a porcupine.Model and its history with Senkei's own checker (checker/blackbox). The Check
 // functions are drop-in replacements for Porcupine's, so they must keep accepting the same arguments.
 
 // A Hint states a fact about a Porcupine model, so that the checker can search faster. See [ReadOnly] and
@@ -105,7 +105,7 @@ func AssertLinearizable[E porcupine.Operation | porcupine.Event](
 	defer checkMu.Unlock()
 	ctx, cancel := withTimeLimit(t, 0)
 	defer cancel()
-	ctx, release := judge.GuardMemory(ctx, checker.Limits{})
+	ctx, release := parallel.GuardMemory(ctx, checker.Limits{})
 	defer release()
 	result, err := blackbox.Check(ctx, m, history, blackbox.Options{Explain: true, AfterViolation: time.Second})
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/senkeitest"
 )
 

@@ -20,8 +20,8 @@ import (
 	"senkei/checker/isolation"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/senkeitest"
 )
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/cluster/sim"
-	"senkei/harness/simulation"
-	"senkei/harness/simulation/record"
-	"senkei/harness/simulation/trial"
+	"senkei/internal/sim"
+	"senkei/internal/sim/simrecord"
+	"senkei/internal/sim/simulation"
+	"senkei/internal/sim/trial"
 	"senkei/senkeitest"
 )
 
@@ -48,7 +48,7 @@ func writeReport(t testing.TB, s *trial.Trial, p simulation.Plan, again string) 
 	dir, o := harness.Dir(path), s.Options
 	o.Trace = &sim.Trace{}
 	outcome := simulation.Run(p, s.Workload, o)
-	run := record.Of(p, outcome, o.Trace)
+	run := simrecord.Of(p, outcome, o.Trace)
 	run.Test.Name = t.Name()
 	run.Test.System = "a node of this test"
 	run.Test.Replay = again

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"senkei/harness"
-	"senkei/harness/simulation"
-	"senkei/harness/simulation/trial"
+	"senkei/internal/sim/simulation"
+	"senkei/internal/sim/trial"
 	"senkei/machine"
 	"senkei/workloads"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/machine"
 	"senkei/workloads"
 )

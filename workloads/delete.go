@@ -3,8 +3,8 @@ package workloads
 import (
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // Delete is like [Register], but clients also delete their keys and create them again.

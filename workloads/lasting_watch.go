@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // LastingWatch is like [Delete], but each node also serves watches of all keys, which stay open while it lags. They

@@ -4,9 +4,9 @@ import (
 	"math/rand/v2"
 	"strconv"
 
+	"senkei/checker/observed"
 	"senkei/checker/specs"
 	"senkei/history"
-	"senkei/internal/check/observed"
 )
 
 // Log returns a workload, modeled on Jepsen's Kafka test, in which clients append entries to logs

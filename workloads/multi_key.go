@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 const (

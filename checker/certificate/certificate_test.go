@@ -13,10 +13,10 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker/certificate"
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/historytest"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/dev/golden"
 )
 
 // sampleCertificate returns a certificate for a history of three keys, the history, and the encoded

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker/certificate"
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/txn"
+	"senkei/internal/dev/golden"
 )
 
 // sampleTransactions returns a certificate for three transactions, their history, and the encoded

@@ -9,8 +9,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // Ambiguity makes a verdict Unknown, but does not hide a violation that is certain.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 // figure2 holds the histories of figure 2 of Bouajjani, Enea, Guerraoui and Hamza, "On verifying

@@ -7,8 +7,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/specs"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // Sessions returns the property that every process gets the four session guarantees, whichever

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // StaleReads relaxes p to allow stale reads. Writes must still satisfy p in real time, but a read

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sort"
 
+	"senkei/checker/observed"
 	"senkei/history"
-	"senkei/internal/check/observed"
 )
 
 // This file chooses the write that an explanation names, once the final read is known to be illegal. It also

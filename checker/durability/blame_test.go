@@ -12,8 +12,8 @@ import (
 	"senkei/checker/durability"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/signature"
 )
 
 // changes returns the events of acknowledged changes with the values from first to last.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // This file describes what happened to the cluster while a write went missing. That is the time between the

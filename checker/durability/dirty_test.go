@@ -8,8 +8,8 @@ import (
 
 	"senkei/checker/checkertest"
 	"senkei/checker/durability"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // parseTimeline parses a timeline of operations on x, in which a column is half a second. Each operation

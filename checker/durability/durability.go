@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 const (

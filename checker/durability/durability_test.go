@@ -11,8 +11,8 @@ import (
 	"senkei/checker/durability"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func TestGoneAfterHealIsViolation(t *testing.T) {

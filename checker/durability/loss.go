@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // This file finds out which acknowledged writes of a key were lost.

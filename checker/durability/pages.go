@@ -1,8 +1,8 @@
 package durability
 
 import (
+	"senkei/checker/observed"
 	"senkei/history"
-	"senkei/internal/check/observed"
 )
 
 // decisivePages replaces each pass through a log, which is a series of polls that continue each other, by the one poll

@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"senkei/checker"
+	"senkei/checker/observed"
 	"senkei/history"
-	"senkei/internal/check/observed"
 )
 
 // This file finds lost writes in a store that need not order the writes of different clients by real time. The object's

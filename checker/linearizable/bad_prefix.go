@@ -5,9 +5,9 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
-	"senkei/checker/linearizable/relax"
-	"senkei/checker/linearizable/search"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/relax"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/history"
 )
 

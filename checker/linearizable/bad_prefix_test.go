@@ -7,7 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/checkertest"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
 	"senkei/checker/model"
 	"senkei/checker/models"
 	"senkei/history"

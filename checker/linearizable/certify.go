@@ -6,7 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/certificate"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
 	"senkei/checker/verify"
 	"senkei/history"
 )

@@ -7,8 +7,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
-	"senkei/checker/linearizable/zones"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/zones"
 	"senkei/checker/model"
 	"senkei/history"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
-	"senkei/checker/linearizable/search"
-	"senkei/checker/linearizable/sums"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/search"
+	"senkei/checker/linearizable/internal/sums"
 	"senkei/checker/model"
 	"senkei/history"
 )

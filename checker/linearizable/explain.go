@@ -7,13 +7,13 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/explain"
-	"senkei/checker/linearizable/minimize"
-	"senkei/checker/linearizable/search"
+	"senkei/checker/linearizable/internal/explain"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/checker/model"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // This file holds the last stages of CheckKey, which turn a violation into evidence for the user. Package

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/linearizable/secondopinion"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/secondopinion"
-	"senkei/internal/check/violation"
 )
 
 // forRandomViolations calls test on the illustrated violations among n small histories. Each operation has a process of

@@ -3,7 +3,7 @@ package linearizable
 import (
 	"math"
 
-	"senkei/checker/linearizable/zones"
+	"senkei/checker/linearizable/internal/zones"
 	"senkei/checker/model"
 	"senkei/history"
 )

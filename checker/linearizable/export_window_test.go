@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/relax"
-	"senkei/checker/linearizable/search"
+	"senkei/checker/linearizable/internal/relax"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/checker/model"
 	"senkei/history"
 )

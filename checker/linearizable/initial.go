@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
 	"senkei/checker/model"
 	"senkei/history"
 )

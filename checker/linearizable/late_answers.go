@@ -6,10 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
 	"senkei/checker/model"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // This file lets an explanation use the answers that came after the end of its proof.

@@ -15,8 +15,8 @@ import (
 	"senkei/checker/linearizable"
 	"senkei/checker/model"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // withoutHints hides a model's optional interfaces, so that nothing is pruned, minimized or

@@ -6,9 +6,9 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
+	"senkei/checker/linearizable/internal/relax"
+	"senkei/checker/linearizable/internal/zones"
 	"senkei/checker/linearizable/porcupine"
-	"senkei/checker/linearizable/relax"
-	"senkei/checker/linearizable/zones"
 	"senkei/checker/model"
 	"senkei/history"
 )

@@ -6,8 +6,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
-	"senkei/checker/linearizable/search"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/checker/model"
 	"senkei/history"
 )

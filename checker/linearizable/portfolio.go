@@ -6,10 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
+	"senkei/checker/linearizable/internal/relax"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/checker/linearizable/porcupine"
-	"senkei/checker/linearizable/relax"
-	"senkei/checker/linearizable/search"
 	"senkei/checker/model"
 	"senkei/history"
 )

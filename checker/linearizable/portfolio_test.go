@@ -11,11 +11,11 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/enginetest"
+	"senkei/checker/linearizable/internal/enginetest"
+	"senkei/checker/linearizable/internal/projection"
+	"senkei/checker/linearizable/internal/relax"
+	"senkei/checker/linearizable/internal/search"
 	"senkei/checker/linearizable/porcupine"
-	"senkei/checker/linearizable/projection"
-	"senkei/checker/linearizable/relax"
-	"senkei/checker/linearizable/search"
 	"senkei/checker/model"
 	"senkei/history"
 )

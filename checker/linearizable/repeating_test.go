@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func TestPorcupineCacheHitsCostNoMemory(t *testing.T) {

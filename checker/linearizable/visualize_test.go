@@ -11,8 +11,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/linearizable/porcupine"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 func draw(t *testing.T, ops []history.Op, faults ...history.Span) string {

@@ -14,8 +14,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/certificate"
 	"senkei/checker/linearizable"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 var certificates = flag.Int("certificates", 600, "random histories of each model to certify")

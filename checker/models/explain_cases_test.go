@@ -9,8 +9,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/specs"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // explainLines checks an invalid history, given as JSON Lines, and returns its explanation.

@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/specs"
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 func TestStaleReadIsExplained(t *testing.T) {

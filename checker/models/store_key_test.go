@@ -10,8 +10,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // txn returns a transaction at invoke..invoke+1 that did what it is given.

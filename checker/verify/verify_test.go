@@ -10,8 +10,8 @@ import (
 	"senkei/checker/certificate"
 	"senkei/checker/models"
 	"senkei/checker/verify"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // op returns an operation that is known to have happened.

@@ -12,9 +12,9 @@ import (
 	"senkei/cmd/senkei/internal/campaigncmd"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/verdict"
-	"senkei/golden"
-	"senkei/harness/campaign"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/dev/golden"
 )
 
 const smallCampaign = "name: small\nsimulations: [{profile: swarm, seeds: 1-24, shards: 3}]\nhistories: {files: " +
@@ -114,7 +114,7 @@ func TestMissedCanaryMakesACampaignBlind(t *testing.T) {
 }
 
 func TestCampaignRerunsStoredPlans(t *testing.T) {
-	regressions, err := filepath.Abs("../../harness/simulation/testdata/regressions/*.json")
+	regressions, err := filepath.Abs("../../internal/sim/simulation/testdata/regressions/*.json")
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("c.yaml", []byte("name: again\ncorpus: ['"+regressions+"']\n"), 0o644))

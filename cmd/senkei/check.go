@@ -9,7 +9,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/certificate"
+	"senkei/checker/converge"
 	"senkei/checker/isolation"
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdict"
@@ -17,9 +20,6 @@ import (
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
-	"senkei/internal/check/converge"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
 )
@@ -174,7 +174,7 @@ func (f checkFlags) checkFile(cmd *cobra.Command, path string) (runcommand.Check
 		return runcommand.Checked{}, err
 	}
 
-	ctx, cancel := judge.WithTimeLimit(cmd.Context(), f.Time)
+	ctx, cancel := parallel.WithTimeLimit(cmd.Context(), f.Time)
 	defer cancel()
 	ctx, shown := terminal.ShowCheckProgress(ctx, cmd.ErrOrStderr())
 	c, err := runcommand.CheckFile(ctx, path, req, reportCommand(cmd, path))

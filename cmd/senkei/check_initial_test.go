@@ -12,8 +12,8 @@ import (
 
 	"senkei/checker/specs"
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
 

@@ -20,10 +20,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"senkei/checker/parallel"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/golden"
-	"senkei/internal/check/judge"
+	"senkei/internal/dev/golden"
 )
 
 // openTerminal opens a pseudo-terminal of 80 columns. shown returns everything that was written to it.
@@ -59,7 +59,7 @@ func TestCheckShowsProgressOnlyOnATerminal(t *testing.T) {
 	text := shown()
 	progress, said, erased := strings.Cut(text, terminal.EraseSequence+"senkei: ")
 	require.True(t, erased, "the line goes before anything else is said: %q", text)
-	require.Contains(t, progress, terminal.EraseSequence+terminal.CheckProgressText(judge.Progress{}, time.Hour))
+	require.Contains(t, progress, terminal.EraseSequence+terminal.CheckProgressText(parallel.Progress{}, time.Hour))
 	require.NotContains(t, progress, "\n")
 	golden.Says(t, regexp.MustCompile("\x1b\\[[0-9;]*m|\r").ReplaceAllString(said, ""))
 	require.Empty(t, out.String())
@@ -81,8 +81,8 @@ func TestGaugeTracksFileAndRunChecks(t *testing.T) {
 	info, err := os.Stat(run + "/history.jsonl")
 	require.NoError(t, err)
 	for _, path := range []string{run, run + "/history.jsonl"} {
-		gauge := &judge.Gauge{}
-		require.Zero(t, execute(judge.WithGauge(t.Context(), gauge), []string{"check", path}, io.Discard, io.Discard))
+		gauge := &parallel.Gauge{}
+		require.Zero(t, execute(parallel.WithGauge(t.Context(), gauge), []string{"check", path}, io.Discard, io.Discard))
 		p := gauge.Progress()
 		require.Equal(t, info.Size(), p.Size)
 		require.Equal(t, p.Size, p.Read)

@@ -10,11 +10,11 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/matrix"
-	"senkei/harness/simulation"
+	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
+	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/compose"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/compose"
 	"senkei/internal/run/usage"
 )
 

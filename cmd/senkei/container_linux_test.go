@@ -26,8 +26,8 @@ import (
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/binaries"
-	"senkei/internal/virtual/simcontainer"
 	"senkei/senkeitest/storetest"
 )
 

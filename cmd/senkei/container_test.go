@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/internal/virtual/simcontainer"
+	"senkei/internal/gosim/simcontainer"
 )
 
 // A file that is missing from cli.OutputFlags could not be written from a container, or would vanish with it.

@@ -15,7 +15,7 @@ import (
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/convert"
+	"senkei/internal/convert"
 	"senkei/internal/run/usage"
 )
 

@@ -92,7 +92,7 @@ func TestJapaneseCourseEmphasisIsBalanced(t *testing.T) {
 var skipReasons = map[string]string{
 	"build":      "it builds what is being tested",
 	"containers": "it needs a Docker daemon, and minutes",
-	"play":       "it serves a page until somebody ends it; tests of harness/play/page drive that page in a browser",
+	"play":       "it serves a page until somebody ends it; tests of internal/course/play/page drive that page in a browser",
 }
 
 func TestEveryCommandOfTheCourseWorks(t *testing.T) {

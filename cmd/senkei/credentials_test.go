@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness/serve"
+	"senkei/internal/serve"
 )
 
 const leakyStore = "testdata/leakystore/leakystore.yaml"

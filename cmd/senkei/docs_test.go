@@ -16,10 +16,10 @@ import (
 	"senkei/checker/specs"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
-	"senkei/harness/cluster/sim"
-	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/sim"
+	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
 	"senkei/node/bugs"
 	"senkei/workloads"
@@ -36,7 +36,7 @@ func readDocs(t *testing.T) map[string]string {
 		pages[path] = string(text)
 	}
 	for _, path := range []string{
-		"README.md", "checker/linearizable/README.md", "harness/README.md", "harness/cluster/sim/README.md",
+		"README.md", "checker/linearizable/README.md", "harness/README.md", "internal/sim/README.md",
 		"CONTRIBUTING.md", "node/README.md", "node/bugs/catalogue.md",
 	} {
 		read(path)

@@ -14,9 +14,9 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/spelling"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/spelling"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"

@@ -13,14 +13,14 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
-	"senkei/harness/proving"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/setupcheck"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
+	"senkei/internal/setupcheck"
+	"senkei/internal/setupcheck/proving"
 )
 
 // This file implements "senkei faults try", which checks that fault injection works. On each runtime, it

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
 

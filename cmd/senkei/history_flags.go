@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker/pipeline"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/history/instant"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/harness/rundir"
 	"senkei/internal/run/usage"
 )
 

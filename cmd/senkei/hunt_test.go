@@ -20,19 +20,19 @@ import (
 	"senkei/harness/systems/node"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
-	"senkei/internal/extras/hunt"
+	"senkei/internal/hunt"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
 
-const quarryDescription = "../../internal/extras/hunt/testdata/quarry/quarry.yaml"
+const quarryDescription = "../../internal/hunt/testdata/quarry/quarry.yaml"
 
 // quarry builds the small store with switchable bugs, and returns the flags that name it.
 func quarry(t *testing.T, bug string) []string {
 	testlevel.Slow(t, testlevel.Build)
 	dir := t.TempDir()
-	testprogram.BuildIn(t, dir, "senkei/internal/extras/hunt/testdata/quarry")
+	testprogram.BuildIn(t, dir, "senkei/internal/hunt/testdata/quarry")
 	return []string{
 		"--system", quarryDescription, "--binary", "quarry=" + filepath.Join(dir, "quarry"), "--set", "bug=" + bug,
 		"--runtime", "local", "--seed", "1", "--results", filepath.Join(dir, "store"),

@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/golden"
 	"senkei/harness"
+	"senkei/internal/dev/golden"
 )
 
 // runUntilCancelled runs a command line, and requires that it exits once ctx has ended.

@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker/converge"
 	"senkei/checker/specs"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/converge"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/workloads"

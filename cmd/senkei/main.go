@@ -30,17 +30,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"senkei/checker/parallel"
+	"senkei/checker/pipeline"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/harness/rundir"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
@@ -108,7 +108,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case isUsageError(err):
 		printError("See `senkei --help`, or `senkei COMMAND --help`.\n")
 		return cli.ExitUsage
-	case errors.Is(err, judge.ErrCheckTimeout), errors.Is(err, judge.ErrInterrupted), cancelled:
+	case errors.Is(err, parallel.ErrCheckTimeout), errors.Is(err, parallel.ErrInterrupted), cancelled:
 		printError("UNKNOWN: not checked; no file was changed.\n")
 		return cli.ExitUnknown
 	case errors.Is(err, pipeline.ErrUnproved), errors.Is(err, pipeline.ErrUnreported):

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 func TestMatrixSkipsUnsupportedCellsAndResumes(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	agent "senkei/harness/agent/command"
+	agent "senkei/harness/cluster/agent/command"
 	node "senkei/node/command"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/agent"
+	"senkei/harness/cluster/agent"
 	"senkei/internal/dev/testport"
 	"senkei/internal/run/binaries"
 )

@@ -9,10 +9,10 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/browsertest"
-	"senkei/harness/play"
+	"senkei/internal/course/play"
+	"senkei/internal/course/player"
+	"senkei/internal/dev/browsertest"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/extras/player"
 	"senkei/machine/program"
 )
 

@@ -13,11 +13,11 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
+	"senkei/harness/record/diagnosis"
+	"senkei/harness/verdict/signature"
 	"senkei/history"
-	"senkei/internal/check/diagnosis"
-	"senkei/internal/check/signature"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 )

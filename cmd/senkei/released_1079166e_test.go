@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/internal/check/diagnosis"
+	"senkei/harness/record/diagnosis"
 )
 
 // Hashes that were ignored would leave the run valid too, so the test falsifies those of one node.

@@ -12,7 +12,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/virtual/overlay"
+	"senkei/internal/gosim/overlay"
 )
 
 func readJSON[T any](t *testing.T, path string) (value T) {

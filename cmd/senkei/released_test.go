@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/harness/campaign"
-	"senkei/harness/matrix"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/matrix"
 )
 
 // unpackFirstRelease unpacks the files stored by the first release, commit 0ade458, and changes

@@ -9,7 +9,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/simulation"
+	"senkei/internal/sim/simulation"
 )
 
 func TestAPlanThatRunsDifferentlyProvesNoFix(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/virtual/launch"
+	"senkei/internal/gosim/launch"
 )
 
 // recordLostWrite goes to a new checkout of the Go store, and records a run that fails on every seed. n1 is down from

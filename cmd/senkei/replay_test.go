@@ -16,7 +16,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/extras/sweep"
+	"senkei/internal/sweep"
 )
 
 // copyGoStore returns a new checkout of the store in testdata/gostore, with a space in its name.

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/golden"
 	"senkei/harness"
+	"senkei/internal/dev/golden"
 	"senkei/internal/run/runcommand"
 	"senkei/nemesis"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 func TestFailedStartMentionsNoHistory(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/simulation"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprocess"
+	"senkei/internal/sim/simulation"
 )
 
 // TestMain lets the test binary act as senkei, because campaigns and matrices start their own

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/internal/extras/sweep"
+	"senkei/internal/sweep"
 )
 
 func TestFailingUserNodeIsSavedAndReplayed(t *testing.T) {

@@ -16,12 +16,12 @@ import (
 	"senkei/harness/systems/declared"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/setupcheck"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
+	"senkei/internal/setupcheck"
 )
 
 // systemCommand returns "senkei system", whose subcommands work with store descriptions.

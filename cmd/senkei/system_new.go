@@ -10,8 +10,8 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/scaffold"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/scaffold"
 )
 
 // systemNewCommand returns "senkei system new".

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testdir"
 	"senkei/internal/dev/testlevel"
 )

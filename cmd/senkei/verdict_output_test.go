@@ -17,9 +17,9 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
-	"senkei/harness/matrix"
 	"senkei/history"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/runcommand"
 )
 

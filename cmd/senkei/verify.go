@@ -14,7 +14,7 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/certcheck"
+	"senkei/internal/certcheck"
 	"senkei/internal/run/usage"
 )
 

@@ -11,7 +11,7 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/history"
 	"senkei/history/txn"
-	"senkei/internal/extras/certcheck"
+	"senkei/internal/certcheck"
 )
 
 // printLevelsProof prints the outcome of verifying a certificate of isolation levels against the history at path.

@@ -16,9 +16,9 @@ import (
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/harness/report/junit"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/check/junit"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
 )

@@ -13,7 +13,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 // The store never exits by itself, so all its coverage comes from killed processes.

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/internal/virtual/launch"
+	"senkei/internal/gosim/launch"
 )
 
 // writeAssertingStore writes gostore with a stand-in for a version of the Antithesis SDK, which reports one failure.

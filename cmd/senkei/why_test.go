@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/check/diagnosis"
+	"senkei/harness/record/diagnosis"
 )
 
 const raceStore = "testdata/racestore/racestore.yaml"

@@ -18,13 +18,13 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable"
-	"senkei/golden"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/local"
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 )

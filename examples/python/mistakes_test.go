@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/simulation"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/sim/simulation"
 )
 
 // variant writes raft.py with pairs of old and new text, and returns its path.

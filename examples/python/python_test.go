@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/simulation"
-	"senkei/harness/simulation/trial"
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/sim/simulation"
+	"senkei/internal/sim/trial"
 	"senkei/machine/program"
 	"senkei/workloads"
 )

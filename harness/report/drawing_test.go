@@ -16,8 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // unpack undoes pack.

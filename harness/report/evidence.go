@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // evidenceView turns a verdict's evidence into the page's explanation of the violation. It also collects the

@@ -5,11 +5,11 @@ import (
 	"net/url"
 	"strings"
 
+	"senkei/checker/violation"
+	recorded "senkei/harness/verdict/facts"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"
-	recorded "senkei/internal/check/facts"
-	"senkei/internal/check/violation"
 )
 
 // This file lays out the facts about a failure once, for both the page and the Markdown.

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	recorded "senkei/harness/verdict/facts"
 	"senkei/history"
-	recorded "senkei/internal/check/facts"
 )
 
 func TestFactsStayText(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // withFuncNames returns a copy of r in which the operations have the names in r.FuncNames.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 // This file works out what happened to each node. Both the picture of the whole run (assets/lanes.js) and that of the

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
+	recorded "senkei/harness/verdict/facts"
 	"senkei/history"
-	recorded "senkei/internal/check/facts"
 )
 
 // lanesOf returns the lanes of the whole run as text, by their names. Times are in seconds.

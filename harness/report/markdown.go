@@ -12,11 +12,11 @@ import (
 	"text/tabwriter"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // This file renders a Report as Markdown. Text from the run is untrusted, so it must pass through

@@ -9,9 +9,9 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/harness/record/diagnosis"
+	recorded "senkei/harness/verdict/facts"
 	"senkei/history"
-	"senkei/internal/check/diagnosis"
-	recorded "senkei/internal/check/facts"
 )
 
 // MaxBytes is the maximum size of a page: 5 MB.

@@ -17,8 +17,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
 

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
 )
 
 // This file builds the page's plain tables: the run's parameters, and the counts and latencies of its

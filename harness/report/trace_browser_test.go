@@ -13,8 +13,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/browsertest"
 	"senkei/history"
+	"senkei/internal/dev/browsertest"
 	"senkei/internal/dev/testlevel"
 )
 

@@ -13,9 +13,9 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/dev/golden"
 )
 
 // diagramOf builds a report's diagram as its page does.

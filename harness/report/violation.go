@@ -9,10 +9,10 @@ import (
 	"unicode/utf8"
 
 	"senkei/checker"
+	"senkei/checker/changes"
+	"senkei/checker/violation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/changes"
-	"senkei/internal/check/violation"
 )
 
 // This file lays out the drawing of a core, which is the small set of operations that proves a violation (see

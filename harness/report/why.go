@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/harness/record/diagnosis"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/diagnosis"
 )
 
 // This file shows the result of "senkei why".

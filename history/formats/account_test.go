@@ -11,8 +11,8 @@ import (
 
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn"
-	"senkei/history/txn/files"
 	"senkei/history/txn/txntest"
 )
 
@@ -215,7 +215,7 @@ func TestALogWhoseOffsetsMayBeRenumberedIsNotStreamed(t *testing.T) {
 
 func TestBothReadersOfTransactionsAgree(t *testing.T) {
 	for seed := range uint64(8) {
-		appendEvent := [](func([]byte, int, *txn.Event) []byte){files.AppendJSON, files.AppendEDN}[seed/2%2]
+		appendEvent := [](func([]byte, int, *txn.Event) []byte){txnfiles.AppendJSON, txnfiles.AppendEDN}[seed/2%2]
 		var text []byte
 		for i, e := range txntest.Serializable(seed, txntest.Options{Lists: seed%2 == 0, Txns: 100, UnknownShare: 0.1}) {
 			text = appendEvent(text, i, &e)

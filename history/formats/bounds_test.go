@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
 

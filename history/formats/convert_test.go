@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker/certificate"
 	"senkei/history/formats"
-	"senkei/history/txn/files"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn/txntest"
 )
 
@@ -18,7 +18,7 @@ func TestConvertKeepsTransactionDigest(t *testing.T) {
 		events := txntest.Serializable(seed, txntest.Options{Lists: seed%2 == 0, Txns: 40, UnknownShare: 0.25})
 		var text []byte
 		for i, e := range events[:len(events)-int(seed)] { // some transactions never end
-			text = files.AppendJSON(text, i, &e)
+			text = txnfiles.AppendJSON(text, i, &e)
 		}
 		f, err := load(t, string(text), formats.Options{})
 		require.NoError(t, err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"senkei/history"
-	"senkei/history/edn/form"
+	"senkei/history/formats/edn/form"
 )
 
 // This file detects the format of a file from its first bytes. It holds the detection functions for JSON and

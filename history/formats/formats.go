@@ -14,9 +14,9 @@ import (
 	"strings"
 
 	"senkei/history"
-	"senkei/history/edn"
-	"senkei/history/porcupinelog"
-	"senkei/history/table"
+	"senkei/history/formats/edn"
+	"senkei/history/formats/porcupinelog"
+	"senkei/history/formats/table"
 )
 
 // Format describes one history file format.

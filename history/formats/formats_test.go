@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
 
-	"senkei/golden"
 	"senkei/history"
-	"senkei/history/edn"
 	"senkei/history/formats"
+	"senkei/history/formats/edn"
+	"senkei/internal/dev/golden"
 )
 
 var read3 = []history.Op{{In: history.Input{F: history.Read, Key: "k"}, Out: history.Output{Value: "3"}, Outcome: history.OK, Complete: 1}}

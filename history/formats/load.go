@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn"
-	"senkei/history/txn/files"
 	"senkei/internal/base/textfmt"
 )
 
@@ -364,7 +364,7 @@ func (t Table) candidates(o Options) Table {
 // directly into a txn.History, in a fraction of the time and memory that the general path, Table.load, needs.
 //
 // It returns nil to make the caller fall back to Table.load, which happens in two cases:
-//   - The file or the options need a feature that files.ReadEvents lacks. Both paths must give the same result.
+//   - The file or the options need a feature that txnfiles.ReadEvents lacks. Both paths must give the same result.
 //   - Reading fails. This way, all error messages come from Table.load.
 func (t Table) loadCompact(path string, o Options) *File {
 	info, err := os.Stat(path)
@@ -390,7 +390,7 @@ func (t Table) loadCompact(path string, o Options) *File {
 	if !hasFastPath || !microList.MatchString(in.head) {
 		return nil
 	}
-	h, err := files.ReadEvents(in, format == "edn", in.sizeBytes)
+	h, err := txnfiles.ReadEvents(in, format == "edn", in.sizeBytes)
 	if err != nil || len(h.Txns) == 0 {
 		return nil
 	}

@@ -5,8 +5,8 @@ import (
 	"regexp"
 
 	"senkei/history"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn"
-	"senkei/history/txn/files"
 )
 
 // Transactional describes a file format that holds only transactions on registers, and has no timestamps. A
@@ -26,8 +26,8 @@ type Transactional struct {
 func ForTransactions() []Transactional {
 	return []Transactional{
 		{"plume", "a line for each operation, such as w(7,41,1,3): Plume, AWDIT, PolySI",
-			files.WritePlume, files.BeginsPlume, files.ReadPlume},
-		{"dbcop", "dbcop's sessions in JSON", files.WriteDbcop, files.BeginsDbcop, files.ReadDbcop},
+			txnfiles.WritePlume, txnfiles.BeginsPlume, txnfiles.ReadPlume},
+		{"dbcop", "dbcop's sessions in JSON", txnfiles.WriteDbcop, txnfiles.BeginsDbcop, txnfiles.ReadDbcop},
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/history/txn"
 	"senkei/history/txn/txntest"
+	"senkei/internal/dev/golden"
 )
 
 func transactions(t *testing.T, text []byte) (*txn.History, error) {

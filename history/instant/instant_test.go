@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"senkei/golden"
 	"senkei/history/instant"
+	"senkei/internal/dev/golden"
 )
 
 // toNanoseconds converts texts to nanoseconds, as if they were all the times of one file.

@@ -17,7 +17,7 @@ endif
 
 STATICCHECK = -modfile=internal/dev/tools/go.mod staticcheck
 # The simulation's test programs, which ./... leaves out.
-SIMULATED   = $(if $(filter linux-amd64 linux-arm64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/virtual/*/testdata/*/))
+SIMULATED   = $(if $(filter linux-amd64 linux-arm64,$(shell go env GOOS)-$(shell go env GOARCH)),$(wildcard ./internal/gosim/*/testdata/*/))
 
 lint: export GOGC = 400
 lint: export GOMEMLIMIT = 4GiB
@@ -59,14 +59,14 @@ test-race: AT_A_TIME = $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 test-race: ## the packages that start goroutines, under the race detector; needs a C compiler
 	@$(GOTEST) -race -short -p $(AT_A_TIME) $(TESTFLAGS) $(CONCURRENT)
 
-TOOLCHAINS = $(shell grep '^var toolchains' internal/virtual/overlay/toolchain.go | grep -o 'go1[0-9.]*')
+TOOLCHAINS = $(shell grep '^var toolchains' internal/gosim/overlay/toolchain.go | grep -o 'go1[0-9.]*')
 test-toolchains: ## the simulation's suites on each other Go release that it supports
 	@for toolchain in $(or $(TOOLCHAINS),$(error found no toolchains)); do \
 		case $$(go env GOVERSION) in $${toolchain%.*}.*) echo "$${toolchain%.*} is installed, so test-all covers it"; continue;; esac; \
 		GOTOOLCHAIN=$$toolchain go version || { echo "skipped: $$toolchain, because it cannot be installed"; continue; }; \
-		GOTOOLCHAIN=$$toolchain GOGC=400 go build -o /dev/null ./internal/virtual/driver || exit 1; \
+		GOTOOLCHAIN=$$toolchain GOGC=400 go build -o /dev/null ./internal/gosim/driver || exit 1; \
 		GOTOOLCHAIN=$$toolchain GOGC=400 go test -vet=off -p 1 -timeout 30m -count=$(COUNT) -run 'TestCases|TestScenarios' \
-			./internal/virtual/conformance ./internal/virtual/world || exit 1; \
+			./internal/gosim/conformance ./internal/gosim/world || exit 1; \
 	done
 
 KERNELS ?= arm64 arm64-16k
@@ -115,14 +115,14 @@ test-maelstrom: ## run each node of examples/maelstrom and its mistake at full l
 
 # LOAD is what brings images to the nodes, such as "kind load docker-image". KUBECONFIG says which cluster.
 LOAD ?= :
-TRIAL := harness/campaign/kubernetes/testdata
+TRIAL := internal/campaign/kubernetes/testdata
 TRIALS ?= TestOnARealCluster|TestLiveRunsInPods|TestWhatPodsCost
 test-kubernetes: CAMPAIGN = $(TRIAL)/trial.yaml
 test-kubernetes: image-farm ## run a campaign whose pods fail, on a real cluster (KUBECONFIG LOAD)
 	go build -ldflags='-s -w' -o $(TRIAL)/accident/accident ./$(TRIAL)/accident
 	DOCKER_BUILDKIT=0 docker build -q -t localhost/senkei/accident $(TRIAL)/accident && rm $(TRIAL)/accident/accident
 	for image in senkei accident; do $(LOAD) localhost/senkei/$$image || exit 1; done
-	SENKEI_KUBERNETES=1 go test -count=1 -timeout 2h -v -run "$(TRIALS)" ./harness/campaign/kubernetes
+	SENKEI_KUBERNETES=1 go test -count=1 -timeout 2h -v -run "$(TRIALS)" ./internal/campaign/kubernetes
 
 bugs: build ## look for every bug of the catalogue in simulated nodes, and write node/bugs/catalogue.md (SEEDS=1-1000)
 	bin/senkei bugs find --report node/bugs/catalogue.md $(if $(filter command line,$(origin SEEDS)),--seeds $(SEEDS))

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/checker/converge"
 	"senkei/harness/cluster"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/converge"
 	"senkei/internal/maelstrom/workload"
 )
 

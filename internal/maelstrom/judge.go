@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/converge"
 	"senkei/checker/isolation"
+	"senkei/checker/parallel"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/history"
-	"senkei/history/edn"
+	"senkei/history/formats/edn"
 	"senkei/internal/base/output"
-	"senkei/internal/check/converge"
-	"senkei/internal/check/judge"
-	"senkei/internal/harness/rundir"
 	"senkei/internal/maelstrom/workload"
 )
 
@@ -75,15 +75,15 @@ func (j judgement) annotate(ctx context.Context, f figures, r *harness.Result, l
 	r.Figures = j.gradedFigures(f)
 	j.explainStalls(f.stalls, r)
 	if core := checker.CoreOf(r.Checks.Evidence); core == nil {
-		if err, _ := judge.Await(ctx, j.saveOpeningTrace); err != nil {
+		if err, _ := parallel.Await(ctx, j.saveOpeningTrace); err != nil {
 			return err
 		}
 	} else {
 		explained, shown := *core, *r // copies, because explain may be abandoned
 		explained.Sentences = slices.Clone(core.Sentences)
-		switch err, done := judge.Await(ctx, func() error { return j.explain(ctx, &explained, shown, lim) }); {
+		switch err, done := parallel.Await(ctx, func() error { return j.explain(ctx, &explained, shown, lim) }); {
 		case !done:
-			r.Notes = append(r.Notes, "The messages around the violation are not shown: "+judge.Exhausted(ctx)+".")
+			r.Notes = append(r.Notes, "The messages around the violation are not shown: "+parallel.Exhausted(ctx)+".")
 		case err != nil:
 			return err
 		default:
@@ -97,7 +97,7 @@ func (j judgement) annotate(ctx context.Context, f figures, r *harness.Result, l
 	encodeHistory := func(w io.Writer) error { return edn.Encode(w, j.history) }
 	err := harness.WriteFile(pathOf(j.dir, historyFile), output.Cancellable(ctx, encodeHistory))
 	if err != nil && ctx.Err() != nil {
-		r.Notes = append(r.Notes, historyFile+" was not written: "+judge.Exhausted(ctx)+".")
+		r.Notes = append(r.Notes, historyFile+" was not written: "+parallel.Exhausted(ctx)+".")
 		return nil
 	}
 	return err

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/checker/converge"
 	"senkei/harness"
 	"senkei/history"
-	"senkei/history/edn/form"
-	"senkei/internal/check/converge"
+	"senkei/history/formats/edn/form"
 	"senkei/internal/maelstrom/network"
 )
 

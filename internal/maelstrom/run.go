@@ -8,8 +8,8 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 	"senkei/internal/base/redact"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/internal/maelstrom/workload"

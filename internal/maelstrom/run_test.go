@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/history"
-	"senkei/internal/harness/rundir"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/workload"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"senkei/checker/converge"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/converge"
 	"senkei/internal/maelstrom/network"
 )
 

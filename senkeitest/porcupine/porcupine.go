@@ -19,9 +19,9 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"senkei/checker/blackbox"
 	"senkei/internal/base/output"
-	"senkei/internal/check/blackbox"
-	"senkei/internal/check/modelreport"
+	"senkei/senkeitest/internal/modelreport"
 )
 
 // These are Porcupine's types.

@@ -11,8 +11,8 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/virtual/simcontainer"
 )
 
 // This file hands a test to the senkei command in a container, if it simulates Go programs and this machine cannot.

@@ -13,12 +13,12 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/replay"
-	"senkei/internal/extras/replay/proof"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/gosim/simcontainer"
+	"senkei/internal/replay"
+	"senkei/internal/replay/proof"
+	"senkei/internal/replay/recording"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
-	"senkei/internal/virtual/simcontainer"
 )
 
 // Replay is a regression test. It plays the scenario that "senkei replay RUN --save FILE" wrote, on as many seeds as

@@ -15,7 +15,7 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/systems/declared"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/virtual/overlay"
+	"senkei/internal/gosim/overlay"
 	"senkei/senkeitest/storetest"
 )
 

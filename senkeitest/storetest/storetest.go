@@ -12,14 +12,14 @@ import (
 
 	"senkei"
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
 	"senkei/history"
-	"senkei/internal/check/judge"
+	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runcommand"
-	"senkei/internal/virtual/simcontainer"
 )
 
 // packageDir is the directory of the package under test, in which "go test" starts.
@@ -149,7 +149,7 @@ func (s *settings) execute(t testing.TB, r *runcommand.Prepared, store string) (
 }
 
 func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, error) {
-	ctx, cancel := judge.WithTimeLimit(ctx, s.checkTime)
+	ctx, cancel := parallel.WithTimeLimit(ctx, s.checkTime)
 	defer cancel()
 	limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
 	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})

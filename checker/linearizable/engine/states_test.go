@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/projection"
+	"senkei/checker/linearizable/internal/projection"
 	"senkei/history"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/linearizable/engine"
-	"senkei/checker/linearizable/minimize"
+	"senkei/checker/linearizable/internal/minimize"
 	"senkei/checker/model"
 	"senkei/history"
 )

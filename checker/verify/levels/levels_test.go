@@ -9,9 +9,9 @@ import (
 
 	"senkei/checker/certificate"
 	"senkei/checker/verify/levels"
-	"senkei/golden"
 	"senkei/history"
 	"senkei/history/txn"
+	"senkei/internal/dev/golden"
 )
 
 // one is a transaction: client, outcome, and operations such as "wx1 rx1 rx" on registers, or "ax1

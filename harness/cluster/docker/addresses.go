@@ -9,10 +9,10 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/live"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/compose/services"
-	"senkei/internal/harness/traits"
 )
 
 // This file makes the nodes of a compose file swap their IP addresses. Docker frees the address of a container that

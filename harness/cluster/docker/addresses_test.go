@@ -10,8 +10,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
+	"senkei/harness/cluster/compose/services"
 	"senkei/history"
-	"senkei/internal/harness/compose/services"
 )
 
 // composedEchoNodes returns a compose project of three echo nodes, which know each other by name.

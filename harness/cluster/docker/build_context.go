@@ -14,8 +14,8 @@ import (
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
 
+	"senkei/harness/cluster/compose/services"
 	"senkei/internal/base/checkout"
-	"senkei/internal/harness/compose/services"
 )
 
 // This file lists the files that a Dockerfile build needs (its build context), and stores the list in a

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/harness/compose/services"
+	"senkei/harness/cluster/compose/services"
 )
 
 func TestAFolderOfRunsIsInTheBuildContextOnlyIfItIsAPackageToo(t *testing.T) {

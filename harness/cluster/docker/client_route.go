@@ -14,8 +14,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/harness/cluster/loopback"
 	"senkei/history"
-	"senkei/internal/harness/loopback"
 )
 
 // This file connects clients to the nodes. Each port of a node has a gate on 127.0.0.1 (see gate.go). The gate dials

@@ -13,14 +13,14 @@ import (
 
 	"github.com/docker/docker/client"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/redact"
-	"senkei/internal/harness/compose/services"
-	"senkei/internal/harness/traits"
 )
 
 // removeTimeout limits how long it may take to remove all of a run's containers, volumes and networks.

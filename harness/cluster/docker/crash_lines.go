@@ -5,7 +5,7 @@ import (
 	"context"
 	"io"
 
-	"senkei/internal/harness/nodelog"
+	"senkei/harness/record/nodelog"
 )
 
 // This file saves the lines with which a program has crashed. If the program floods its log after a restart, Docker drops

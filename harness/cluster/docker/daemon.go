@@ -16,9 +16,9 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/cluster/traits"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/harness/traits"
 )
 
 // This file checks whether Senkei can use the Docker daemon, and what for. Package dockerapi finds the daemon.

@@ -19,9 +19,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/internal/base/dockerapi"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testdir"
 )
 

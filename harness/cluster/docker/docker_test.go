@@ -21,8 +21,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"

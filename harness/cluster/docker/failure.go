@@ -10,7 +10,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 
 	"senkei/harness/cluster/live"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 )
 
 // This file notices when Senkei's own containers fail. They are not restarted: a new net container would have another

@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/agent"
+	"senkei/harness/cluster/agent"
 )
 
 // connect returns a client of a fake daemon.

@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
-	"senkei/harness/cluster/vdso"
+	"senkei/harness/cluster/internal/vdso"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 )

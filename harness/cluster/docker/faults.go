@@ -7,7 +7,7 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
-	"senkei/harness/agent"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 )

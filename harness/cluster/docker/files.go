@@ -10,8 +10,8 @@ import (
 	cerrdefs "github.com/containerd/errdefs"
 
 	"senkei/harness/cluster/live"
+	"senkei/harness/record/nodedata"
 	"senkei/history"
-	"senkei/internal/check/nodedata"
 )
 
 // ReadFile copies a file out of a node's container. The container need not be running. If the node runs several

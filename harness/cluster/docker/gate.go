@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"time"
 
-	"senkei/internal/harness/duplex"
-	"senkei/internal/harness/loopback"
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/cluster/internal/duplex"
+	"senkei/harness/cluster/loopback"
+	"senkei/harness/internal/openfiles"
 )
 
 // A gate is the address on 127.0.0.1 at which clients reach one port of a node. It forwards connections to the node,

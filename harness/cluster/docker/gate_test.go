@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/agent"
-	"senkei/internal/harness/loopback"
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/cluster/agent"
+	"senkei/harness/cluster/loopback"
+	"senkei/harness/internal/openfiles"
 )
 
 // gatedServer is a server behind a gate. It reads each connection to its end, and then sends the same bytes back.

@@ -22,9 +22,9 @@ import (
 	"github.com/docker/docker/client"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/compose/services"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/errmark"
-	"senkei/internal/harness/compose/services"
 )
 
 // This file provides the images that nodes run. Senkei makes an image from a recipe, either by packing files

@@ -8,8 +8,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/client"
 
+	"senkei/harness/record/nodelog"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/harness/nodelog"
 )
 
 // Docker keeps a container's log in a few files, and deletes the oldest when it begins one too many. It does not say when

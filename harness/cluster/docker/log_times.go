@@ -9,8 +9,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 var _ traits.LogTimer = (*Cluster)(nil)

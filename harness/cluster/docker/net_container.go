@@ -16,8 +16,8 @@ import (
 	"github.com/docker/docker/api/types/network"
 	"github.com/docker/go-connections/nat"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/live"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 )

@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
+	"senkei/harness/cluster/loopback"
 	"senkei/history"
-	"senkei/internal/harness/loopback"
 )
 
 // fakeKernel holds the rules that an agent was last given.

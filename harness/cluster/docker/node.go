@@ -16,12 +16,12 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/logline"
-	"senkei/internal/harness/compose/services"
 )
 
 // A node is a cluster node that runs in Docker. Each of its programs has its own container. One more

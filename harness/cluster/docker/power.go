@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"senkei/harness/agent"
+	"senkei/harness/cluster/agent"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 )

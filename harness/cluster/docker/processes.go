@@ -13,8 +13,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // This file stops containers gracefully. It also finds a container's processes and its effective resource

@@ -11,7 +11,7 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
 
-	"senkei/harness/agent"
+	"senkei/harness/cluster/agent"
 )
 
 // This file starts the relay, a container on the run's network that dials addresses for the harness. The connections

@@ -13,14 +13,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
+	"senkei/harness/cluster/internal/vdso"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/vdso"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/testscope"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
 

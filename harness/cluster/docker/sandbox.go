@@ -14,12 +14,12 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/mount"
 
-	"senkei/harness/agent"
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/agent"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/child"
-	"senkei/internal/harness/traits"
 )
 
 // This file decides how the binaries of this machine get into containers. A daemon on this machine mounts their files

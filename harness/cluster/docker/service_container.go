@@ -12,8 +12,8 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/network"
 
+	"senkei/harness/cluster/compose/services"
 	"senkei/history"
-	"senkei/internal/harness/compose/services"
 )
 
 // This file translates the settings of a compose service into those of two containers. The net container (see

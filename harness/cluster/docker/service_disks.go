@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
-	"senkei/internal/harness/compose/services"
+	"senkei/harness/cluster/compose/services"
 )
 
 // This file puts the data folder of a compose service on a fault-injecting disk. Docker mounts deeper volumes on top of

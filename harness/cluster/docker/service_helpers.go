@@ -11,8 +11,8 @@ import (
 
 	"github.com/docker/docker/api/types/container"
 
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/output"
-	"senkei/internal/harness/rundir"
 )
 
 // This file reports on the compose services that are not nodes.

@@ -18,8 +18,8 @@ import (
 	apiversions "github.com/docker/docker/api/types/versions"
 	"github.com/docker/docker/api/types/volume"
 
+	"senkei/harness/cluster/compose/services"
 	"senkei/internal/base/dockerapi"
-	"senkei/internal/harness/compose/services"
 )
 
 // This file creates and mounts the volumes of compose services. Every volume belongs to one run and is

@@ -14,10 +14,10 @@ import (
 	"github.com/docker/docker/api/types/container"
 	"golang.org/x/sync/errgroup"
 
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/compose/services"
 )
 
 // This file starts the services of a compose file, in the order that their depends_on settings require. A helper is a

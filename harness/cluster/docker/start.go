@@ -12,10 +12,10 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/errmark"
-	"senkei/internal/harness/traits"
 )
 
 // This file starts a cluster. A system is described either by a cluster.Launch (see launch.go) or by a

@@ -15,10 +15,10 @@ import (
 	"sync"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/traits"
 )
 
 // This file copies the folders in /tmp and /var/tmp that a binary's arguments and variables name. The node finds there what

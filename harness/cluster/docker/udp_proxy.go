@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/harness/duplex"
-	"senkei/internal/harness/loopback"
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/cluster/internal/duplex"
+	"senkei/harness/cluster/loopback"
+	"senkei/harness/internal/openfiles"
 )
 
 // A udpProxy carries datagrams between the clients and the nodes. A description does not say which protocol a port

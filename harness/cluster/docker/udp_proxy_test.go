@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/internal/harness/loopback"
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/cluster/loopback"
+	"senkei/harness/internal/openfiles"
 )
 
 var udpTestHost = netip.MustParseAddr("127.0.0.1")

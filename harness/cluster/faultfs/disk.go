@@ -18,8 +18,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
+	"senkei/harness/cluster/diskloss"
 	"senkei/harness/cluster/owner"
-	"senkei/internal/check/diskloss"
 )
 
 // Subdirectories of a disk's directory. The files are stored in liveDir, and the program sees them through the FUSE

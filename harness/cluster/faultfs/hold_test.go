@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
 	"senkei/internal/base/child"
+	"senkei/internal/base/processes"
 )
 
 // slowSync is a process in a sync that lasts until the disk is cured. The file held "old" when the sync began.

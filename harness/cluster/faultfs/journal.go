@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"senkei/harness/cluster/diskloss"
 	"senkei/internal/base/checkout"
-	"senkei/internal/check/diskloss"
 )
 
 // This file models the order of a file system's journal. POSIX promises none, but ext4 and XFS have two rules in common:

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/check/diskloss"
+	"senkei/harness/cluster/diskloss"
 )
 
 func TestACutIsUnorderedOnlyIfAJournalPreventsAllItsHarm(t *testing.T) {

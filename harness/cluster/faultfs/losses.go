@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"senkei/internal/check/diskloss"
+	"senkei/harness/cluster/diskloss"
 )
 
 // This file works out what a power cut took. It compares the disk before and after, so changes that cancel each other,

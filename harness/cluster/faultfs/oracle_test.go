@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
-	"senkei/internal/check/diskloss"
+	"senkei/harness/cluster/diskloss"
 )
 
 // oracle knows what a power cut may leave. It looks at the whole disk after each call, and remembers every version of

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
-	"senkei/internal/check/diskloss"
+	"senkei/harness/cluster/diskloss"
 	"senkei/internal/dev/testlevel"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"senkei/internal/check/diskloss"
+	"senkei/harness/cluster/diskloss"
 )
 
 // This file decides what a power cut leaves of one file.

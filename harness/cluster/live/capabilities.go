@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/vdso"
+	"senkei/harness/cluster/internal/vdso"
 	"senkei/history"
 )
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // host turns a Shell into a cluster.Cluster.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
-	"senkei/harness/cluster/vdso"
+	"senkei/harness/cluster/internal/vdso"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // Clocks injects clock faults into real processes, by means of package vdso. It implements cluster.Clocks and

@@ -14,9 +14,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"senkei/harness/cluster/processes"
-	"senkei/harness/cluster/vdso"
+	"senkei/harness/cluster/internal/vdso"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 func TestClockFaultSurvivesExec(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/diskloss"
 	"senkei/harness/cluster/faultfs"
 	"senkei/history"
-	"senkei/internal/check/diskloss"
 )
 
 const (

@@ -10,10 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // membershipSystem is a system of three nodes whose membership changes. Each poll of the cluster

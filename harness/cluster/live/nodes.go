@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/internal/stacktrace"
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/logline"
-	"senkei/internal/harness/stacktrace"
-	"senkei/internal/harness/traits"
 )
 
 // This file holds helpers that let a runtime act on several nodes at once and wait for them. To bring a

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/check/diskloss"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/cluster/traits"
 )
 
 // maxPowerCuts is the number of power cuts that a cluster remembers. Beyond it, the oldest are dropped.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
+	"senkei/harness/internal/openfiles"
 	"senkei/history"
 	"senkei/internal/base/exchange"
-	"senkei/internal/harness/openfiles"
-	"senkei/internal/harness/traits"
 )
 
 // Shell is the part of a cluster that all real runtimes share. It keeps the run's clock, and runs client

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // directConnections lists the links on which two nodes are connected without a proxy in between, so that network

@@ -11,10 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
+	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
 )

@@ -10,7 +10,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // Child is a running program together with all its descendants. It makes this package's process handling available to

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 func TestAChildReadsItsInputAndDiesWithItsDescendants(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/harness/cluster/loopback"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record/nodedata"
 	"senkei/history"
 	"senkei/internal/base/redact"
-	"senkei/internal/check/nodedata"
-	"senkei/internal/harness/loopback"
 )
 
 // Cluster is a running cluster of child processes; Runtime.Start creates it. The embedded Shell runs the

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // daemonize starts a server that has no parent, session or environment in common with the script.

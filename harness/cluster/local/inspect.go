@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // This file reports whether a node is running, paused or throttled, and which version it runs. The answers

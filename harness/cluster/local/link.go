@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
+	"senkei/harness/cluster/internal/duplex"
 	"senkei/history"
-	"senkei/internal/harness/duplex"
+	"senkei/internal/base/processes"
 )
 
 // This file implements network cuts between local nodes. It uses two terms:

@@ -13,12 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 	"senkei/internal/base/testscope"
+	"senkei/internal/dev/golden"
 )
 
 func TestMain(m *testing.M) {

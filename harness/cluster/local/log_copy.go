@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"senkei/harness/record/nodelog"
 	"senkei/history"
 	"senkei/internal/base/redact"
-	"senkei/internal/harness/nodelog"
 )
 
 // A program appends to its log by itself, so that it can outlive this process. If the store has secrets, that file lies

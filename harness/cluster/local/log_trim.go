@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/harness/nodelog"
+	"senkei/harness/record/nodelog"
 )
 
 // trimInterval is how often the size of a log is checked.

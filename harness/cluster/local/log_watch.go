@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
-	"senkei/internal/harness/nodelog"
+	"senkei/harness/record/nodelog"
 )
 
 // logPollInterval is how often a watch reads the end of a log file.

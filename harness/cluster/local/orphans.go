@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // This file finds and kills orphans: processes of nodes whose harness has died. An orphan can be recognized

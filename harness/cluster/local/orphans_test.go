@@ -16,8 +16,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // envDoomed names a run. If it is set, the test binary acts as a harness: it starts a cluster, reports that

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // An addressWatch notices when a node tells its peers an address on which it really listens.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster/live"
-	"senkei/harness/cluster/processes"
 	"senkei/internal/base/child"
+	"senkei/internal/base/processes"
 )
 
 // This file kills, pauses and resumes a program together with all its descendants. These processes are called

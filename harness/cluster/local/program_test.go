@@ -11,12 +11,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/clustertest"
 	"senkei/harness/cluster/live"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
+	"senkei/internal/dev/golden"
 )
 
 // sidecarSystem is a system whose nodes each run a shell as a second program.

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"senkei/harness/cluster"
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/internal/openfiles"
 )
 
 // rig is a proxy whose dialling and listening ends are both driven by the test.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // script is a system whose only program is a shell script. It is ready once the script has written the PID of its

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // signalByName sends a signal such as "SIGINT" to p, unless p has exited.

@@ -1,6 +1,6 @@
 package local
 
-import "senkei/harness/cluster/processes"
+import "senkei/internal/base/processes"
 
 // signalByName always fails, because Windows has no signals.
 func signalByName(processes.Process, string) error { return processes.CanTerminate() }

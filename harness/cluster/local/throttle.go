@@ -7,8 +7,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
 )
 
 // This file limits a node's CPU share without cgroups. A background goroutine alternately stops and continues

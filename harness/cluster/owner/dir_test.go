@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/internal/base/testscope"
+	"senkei/internal/dev/golden"
 )
 
 func TestTheDirectoriesOfRunsAreListedAndNoOthers(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"sync"
 
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 	"senkei/internal/base/testscope"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // identitySuffix returns the part of a local identity that follows the PID.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 	"senkei/internal/base/testscope"
+	"senkei/internal/dev/golden"
 )
 
 // envOther makes the test binary act as a harness in another PID namespace. It prints its identity and

@@ -9,7 +9,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 )
 
 // These fields are read once for all seeds, so they cannot depend on a seed's choices. In particular, a process's package

@@ -11,9 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // oneAtATime returns a handler that never runs h twice at once, so that h may change variables of the test.

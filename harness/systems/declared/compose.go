@@ -7,8 +7,8 @@ import (
 	"reflect"
 	"strings"
 
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // Compose is the compose section of a description. It names a Docker Compose file whose services are the

@@ -13,9 +13,9 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file handles the endpoints section, which describes a cluster that is already running and that Senkei does not

@@ -14,9 +14,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file keeps the HTTP stream of a lasting watch open from one follow operation to the next. The streams belong to

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // A store may hold data of earlier runs and of other users, if it is already running or can reach the user's folders.

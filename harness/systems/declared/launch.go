@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 )
 
 // This file turns a description's processes section into the cluster.Launch of a node: what to run, with

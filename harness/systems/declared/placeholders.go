@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/exchange"
-	"senkei/internal/check/changes"
 )
 
 // This file interprets a refused compare-and-set that found a placeholder, such as 0, "" or -1. Many stores answer like

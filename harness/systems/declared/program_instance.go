@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/errmark"
-	"senkei/internal/harness/traits"
 )
 
 // This file exchanges lines with a running client program, wherever it runs, and says who is to blame if no answer

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"senkei/harness/internal/openfiles"
+	"senkei/harness/verdict/assertions"
 	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
-	"senkei/internal/harness/assertions"
-	"senkei/internal/harness/openfiles"
 )
 
 // This file defines the process of a client program or a workload program, and implements it on this machine. A

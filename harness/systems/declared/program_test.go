@@ -14,10 +14,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/processes"
 	"senkei/history"
+	"senkei/internal/base/processes"
+	"senkei/internal/dev/golden"
 )
 
 // scriptSystem is a system whose client program is this shell script. It runs in a folder of its own.

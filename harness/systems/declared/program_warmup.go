@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 )
 
 // warmingPrograms holds client programs of one node whose first answer is overdue. Its zero value is empty.

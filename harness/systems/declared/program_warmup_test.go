@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // lateScript holds back its first line until the file "late" has that line. It answers further questions at once.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // This file words the rules with which a user can settle a run whose facts have two readings.

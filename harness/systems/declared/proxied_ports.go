@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/internal/openfiles"
 )
 
 // proxiedPorts checks TCP ports that are reached through a proxy, as those of containers are. The proxy

@@ -13,7 +13,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
-	"senkei/harness/schema"
+	"senkei/internal/base/schema"
 	"senkei/internal/base/yamlread"
 )
 

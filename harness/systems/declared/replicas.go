@@ -8,9 +8,9 @@ import (
 	"strconv"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 	"senkei/internal/base/errmark"
-	"senkei/internal/harness/traits"
 )
 
 // Replicas describes how to ask a node for its state. The zero value asks nothing.

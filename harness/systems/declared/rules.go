@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/changes"
 )
 
 // This file applies a description's rules to a response: it finds the rule that fits, and extracts the operation's result.

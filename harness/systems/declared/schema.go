@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"strings"
 
-	"senkei/harness/schema"
 	"senkei/internal/base/grpc"
+	"senkei/internal/base/schema"
 )
 
 // Schema returns the JSON schema of descriptions, for editors. It is generated from the struct tags of

@@ -6,7 +6,7 @@ import (
 	"net"
 	"sync"
 
-	"senkei/internal/harness/openfiles"
+	"senkei/harness/internal/openfiles"
 )
 
 // This file holds the TCP connection under the HTTP, gRPC, Redis, NATS and SQL clients. The connection tracks

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // This file orders the first start of the nodes, by the description's "start" and its roles' "after".

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/assertions"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/assertions"
 )
 
 // System implements cluster.System from a Description. It holds the state of one run, such as the nodes'

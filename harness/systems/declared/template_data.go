@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file defines the data that templates can refer to, as in {{.ID}} or {{.Key}}. The exported fields and methods of

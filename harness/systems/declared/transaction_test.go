@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/isolation"
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // runTxnStep runs the transaction of a script step and returns its result.

@@ -10,7 +10,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
-	"senkei/harness/spelling"
+	"senkei/internal/base/spelling"
 )
 
 // This file prepares the YAML tree of a description for decoding. The code walks the tree side by side with the Go

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // checkChanges tries the lasting watch and the promise of store-wide revisions, if the description has either. It also

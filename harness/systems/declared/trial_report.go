@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/harness/traits"
 )
 
 // This file logs and records the problems that a Trial finds.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
-	"senkei/internal/harness/traits"
 )
 
 // This file holds the parts of a Trial that wait: for the store to serve, and for a copy to catch up. Waiting

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 )
 
 // This file lets a description follow the version of its programs. The caller finds the versions, and passes them in

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"senkei/harness/cluster"
+	"senkei/harness/verdict/assertions"
 	"senkei/history"
-	"senkei/internal/harness/assertions"
 )
 
 // This file runs a workload program: a user's executable that sends requests of its own, and asserts what the answers

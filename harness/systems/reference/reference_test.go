@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/reference"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 	"senkei/node/kv"
 )
 

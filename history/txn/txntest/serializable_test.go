@@ -9,9 +9,9 @@ import (
 	"senkei/checker"
 	"senkei/checker/specs"
 	"senkei/history"
-	"senkei/history/edn"
+	"senkei/history/formats/edn"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn"
-	"senkei/history/txn/files"
 	"senkei/history/txn/txntest"
 )
 
@@ -22,7 +22,7 @@ func TestHistoriesAreStrictlySerializableAndTransactionsOverlap(t *testing.T) {
 		var lines, maps []byte
 		overlap := 0
 		for i := range events {
-			lines, maps = files.AppendJSON(lines, i, &events[i]), files.AppendEDN(maps, i, &events[i])
+			lines, maps = txnfiles.AppendJSON(lines, i, &events[i]), txnfiles.AppendEDN(maps, i, &events[i])
 			if i > 0 && events[i].Begins && events[i-1].Begins {
 				overlap++
 			}

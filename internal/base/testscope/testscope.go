@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 )
 
 // Variable names the environment variable that holds the scope.

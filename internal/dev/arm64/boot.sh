@@ -41,11 +41,11 @@ chmod -R u+wx "$work/shared/go"
 echo "== Compiling for arm64"
 export CGO_ENABLED=0
 GOARCH=arm64 go build -o "$work/shared/bin/" ./cmd/senkei
-GOARCH=arm64 go build -o /dev/null ./internal/virtual/conformance/testdata/cases
-GOARCH=arm64 go test -c -vet=off -o "$work/shared/bin/" ./internal/virtual/conformance ./internal/virtual/world \
-	./internal/virtual/launch
-go run ./internal/dev/arm64 ./internal/virtual/driver ./internal/virtual/conformance/testdata/cases \
-	./internal/virtual/world/testdata/scenarios
+GOARCH=arm64 go build -o /dev/null ./internal/gosim/conformance/testdata/cases
+GOARCH=arm64 go test -c -vet=off -o "$work/shared/bin/" ./internal/gosim/conformance ./internal/gosim/world \
+	./internal/gosim/launch
+go run ./internal/dev/arm64 ./internal/gosim/driver ./internal/gosim/conformance/testdata/cases \
+	./internal/gosim/world/testdata/scenarios
 
 # The guest mounts this machine's folders at their own paths, through the file system 9p.
 shares= mounts=

@@ -3,10 +3,10 @@
 checkout=$PWD
 
 echo "== The simulation agrees with this kernel"
-(cd internal/virtual/conformance && conformance.test -test.run TestCases)
+(cd internal/gosim/conformance && conformance.test -test.run TestCases)
 # The emulator is so slow that the watchdog would end the skipped scenario.
-(cd internal/virtual/world && world.test -test.skip 'TestScenarios/traced_polling')
-(cd internal/virtual/launch && launch.test -test.run 'BusyProcess|RewrittenExecutable')
+(cd internal/gosim/world && world.test -test.skip 'TestScenarios/traced_polling')
+(cd internal/gosim/launch && launch.test -test.run 'BusyProcess|RewrittenExecutable')
 
 # expect CODE TEXT ARGUMENT... runs senkei, which must exit with the code and print the text.
 expect() {

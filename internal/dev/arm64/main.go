@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"senkei/internal/virtual/overlay"
+	"senkei/internal/gosim/overlay"
 )
 
 func main() {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 func TestThePatternsOfFixedBugsCompile(t *testing.T) {

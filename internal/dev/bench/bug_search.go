@@ -16,8 +16,8 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/output"
-	"senkei/internal/check/signature"
 )
 
 // bugSearch is the progress of the search in one version of a project, which serves all its bugs. It is saved after

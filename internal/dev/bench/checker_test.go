@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 func trialOf(w row, checker string) trial {

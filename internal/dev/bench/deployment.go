@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/loopback"
 	"senkei/history"
-	"senkei/internal/harness/loopback"
 )
 
 const (

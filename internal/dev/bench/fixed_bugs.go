@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 // This file lists the bugs that the "bugs" command looks for.

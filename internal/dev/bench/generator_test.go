@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/history"
+	"senkei/internal/dev/golden"
 )
 
 // small returns rows that are small enough for Porcupine to decide, except those of lists.

@@ -14,9 +14,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"senkei/history"
-	"senkei/history/table"
+	"senkei/history/formats/table"
+	"senkei/history/formats/txnfiles"
 	"senkei/history/txn"
-	"senkei/history/txn/files"
 	"senkei/history/txn/txntest"
 	"senkei/internal/base/textfmt"
 )
@@ -163,9 +163,9 @@ func (s historySpec) generateTransactions(out *bufio.Writer) {
 	o := txntest.Options{
 		Lists: s.Transactions == "lists", Txns: s.Operations, Clients: 20, UnknownShare: recordedUnknown / 100.0,
 	}
-	form := files.AppendJSON
+	form := txnfiles.AppendJSON
 	if s.EDN {
-		form = files.AppendEDN
+		form = txnfiles.AppendEDN
 	}
 	var line []byte
 	index := 0

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"senkei/golden"
+	"senkei/internal/dev/golden"
 )
 
 // TestMain lets the test binary run the hidden subcommands, since the benchmark starts copies of

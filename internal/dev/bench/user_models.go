@@ -17,7 +17,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"senkei/history"
-	"senkei/history/porcupinelog"
+	"senkei/history/formats/porcupinelog"
 	"senkei/senkeitest"
 )
 

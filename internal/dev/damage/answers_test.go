@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file damages one answer of a run.

@@ -3,8 +3,8 @@ package damage
 import (
 	"slices"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file lists the clauses about revisions, watches and range reads. reader_test.go explains their form.

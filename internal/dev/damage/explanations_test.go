@@ -17,11 +17,11 @@ import (
 	"senkei/checker"
 	"senkei/checker/checkertest"
 	"senkei/checker/consistency"
+	checks "senkei/checker/parallel"
+	"senkei/checker/pipeline"
+	"senkei/checker/violation"
 	"senkei/harness"
 	"senkei/history"
-	checks "senkei/internal/check/judge"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/check/violation"
 	"senkei/workloads"
 )
 

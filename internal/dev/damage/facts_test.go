@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"senkei/checker/changes"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/changes"
 )
 
 // This file answers the questions that the clauses ask about the recorded history.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file adds batches, range reads and lasting watches to the store. It takes only their encoding from package changes.

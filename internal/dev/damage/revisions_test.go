@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/changes"
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/check/changes"
 	"senkei/workloads"
 )
 

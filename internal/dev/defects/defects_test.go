@@ -13,12 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/changes"
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
 	"senkei/history"
-	"senkei/internal/check/changes"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

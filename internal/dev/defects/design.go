@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 	"senkei/workloads"
 )
 

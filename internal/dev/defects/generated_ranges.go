@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file gives a [GeneratedStore] batches and range reads. Both work on its log of changes.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/checker/changes"
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file gives a [Store] batches, range reads and progress notifications.

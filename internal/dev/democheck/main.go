@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/history"
-	"senkei/internal/check/violation"
 )
 
 func main() {

@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/harness/cluster/sim"
-	"senkei/harness/loop"
-	"senkei/harness/simulation"
+	"senkei/harness/runner/loop"
 	"senkei/history"
+	"senkei/internal/sim"
+	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
 )
 

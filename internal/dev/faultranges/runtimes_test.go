@@ -15,11 +15,11 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/harness/proving"
 	"senkei/internal/dev/testlevel"
-	"senkei/internal/extras/setupcheck"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/setupcheck"
+	"senkei/internal/setupcheck/proving"
 	"senkei/senkeitest/storetest"
 )
 

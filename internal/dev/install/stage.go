@@ -13,7 +13,7 @@ import (
 	"regexp"
 	"strings"
 
-	"senkei/harness/play/page"
+	"senkei/internal/course/play/page"
 )
 
 // builder builds the tree of files that a package installs: binaries, licences, man pages and shell

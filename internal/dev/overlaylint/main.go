@@ -17,7 +17,7 @@ import (
 	"regexp"
 	"strings"
 
-	"senkei/internal/virtual/overlay"
+	"senkei/internal/gosim/overlay"
 )
 
 func main() {
@@ -101,7 +101,7 @@ func lint(root, arch, linter string, args ...string) error {
 		}
 	}
 	if ours.Len() > 0 {
-		return fmt.Errorf("%s, on internal/virtual/overlay/added for %s:\n%s", filepath.Base(linter), arch, &ours)
+		return fmt.Errorf("%s, on internal/gosim/overlay/added for %s:\n%s", filepath.Base(linter), arch, &ours)
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/changes"
 	"senkei/history"
-	"senkei/internal/check/changes"
 )
 
 // This file checks the sentences of an explanation against the history.

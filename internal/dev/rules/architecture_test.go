@@ -20,16 +20,16 @@ import (
 //
 // Each layer is a few folders. The six single packages under harness/ are exceptions.
 var layers = []layer{
-	{name: "base", packages: []string{".", "internal/base/", "harness/schema", "harness/spelling", "harness/cluster/processes"}},
+	{name: "base", packages: []string{".", "internal/base/", "internal/base/schema", "internal/base/spelling", "internal/base/processes"}},
 	{name: "history", packages: []string{"history/"}},
 	{name: "node", packages: []string{"node/", "machine/"}},
 	{name: "checker", packages: []string{"checker/", "internal/check/", "harness/report"}},
 	{name: "plan", packages: []string{"workloads/", "nemesis/", "harness/cluster"}},
 	{name: "harness", packages: []string{"harness/", "internal/harness/"}},
-	{name: "run", packages: []string{"internal/run/", "internal/virtual/", "internal/maelstrom/"}},
+	{name: "run", packages: []string{"internal/run/", "internal/gosim/", "internal/maelstrom/"}},
 	{name: "extras", packages: []string{"internal/extras/"}},
 	{name: "front", packages: []string{"cmd/", "senkeitest/", "simtest"}},
-	{name: "dev", packages: []string{"internal/dev/", "golden", "harness/browsertest", "examples/", "docs/"}},
+	{name: "dev", packages: []string{"internal/dev/", "golden", "internal/dev/browsertest", "examples/", "docs/"}},
 }
 
 // prohibitions lists the rules that do not follow from the order of the layers. They also cover indirect imports.
@@ -38,11 +38,11 @@ var prohibitions = []prohibition{
 		rule: "the core knows no simulator, campaign or course",
 		from: []string{
 			"history/", "checker/", "workloads", "nemesis", "harness", "harness/cluster/docker", "harness/cluster/local",
-			"harness/systems/", "harness/agent/", "cmd/senkei-node",
+			"harness/systems/", "harness/cluster/agent/", "cmd/senkei-node",
 		},
 		never: []string{
-			"harness/cluster/sim/", "harness/simulation/", "harness/campaign/", "harness/matrix", "harness/catalogue/",
-			"harness/play/", "harness/serve", "harness/reproduce", "node/labs", "node/explore", "machine/",
+			"internal/sim/", "internal/sim/simulation/", "internal/campaign/", "internal/campaign/matrix", "internal/sim/catalogue/",
+			"internal/course/play/", "internal/serve", "internal/run/reproduce", "internal/course/labs", "internal/course/explore", "machine/",
 		},
 	},
 	{
@@ -62,20 +62,20 @@ var prohibitions = []prohibition{
 	},
 	{
 		rule: "a second opinion shares no search with the first",
-		from: []string{"checker/verify/", "checker/porcupinemodel"},
+		from: []string{"checker/verify/", "checker/linearizable/internal/porcupinemodel"},
 		only: []string{"checker/verify/", "checker/certificate", "checker/model", "history/", "internal/base/"},
 	},
 	{
 		rule:  "the simulator uses no sockets or processes, so that it runs in a browser",
-		from:  []string{"harness/cluster/sim/", "harness/simulation", "harness/play", "harness/play/wasm"},
+		from:  []string{"internal/sim/", "internal/sim/simulation", "internal/course/play", "internal/course/play/wasm"},
 		never: []string{"net", "net/http", "os/exec", "node/storage/pebble"},
 	},
 	{
 		rule: "code that users build stays light",
-		from: []string{"senkeitest", "senkeitest/porcupine", "simtest", "cmd/senkei-agent", "internal/virtual/driver"},
+		from: []string{"senkeitest", "senkeitest/porcupine", "simtest", "cmd/senkei-agent", "internal/gosim/driver"},
 		never: []string{
-			"node/storage/pebble", "node/server", "harness/cluster/docker", "harness/campaign/kubernetes",
-			"internal/harness/compose/composefile", ".",
+			"node/storage/pebble", "node/server", "harness/cluster/docker", "internal/campaign/kubernetes",
+			"harness/cluster/compose/composefile", ".",
 		},
 	},
 }

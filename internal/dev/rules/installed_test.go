@@ -28,7 +28,7 @@ func shownTexts(t *testing.T) map[string][]string {
 			}
 		}
 	}
-	for _, pattern := range []string{"internal/extras/scaffold/*.tmpl", "harness/systems/declared/known/*.yaml"} {
+	for _, pattern := range []string{"internal/scaffold/*.tmpl", "harness/systems/declared/known/*.yaml"} {
 		paths, _ := fs.Glob(senkei.Source, pattern)
 		require.NotEmpty(t, paths, pattern)
 		for _, path := range paths {

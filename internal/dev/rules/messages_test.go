@@ -16,8 +16,8 @@ import (
 // mayReadText lists the functions that may compare or search a message, with the reason. A key is a file, or a
 // file and a function.
 var mayReadText = map[string]string{
-	"internal/check/violation/stored_texts.go":   "files that record no targets",
-	"internal/check/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
+	"checker/violation/stored_texts.go":          "files that record no targets",
+	"harness/verdict/signature/released.go":      "results that record no kinds, and the lines of earlier releases",
 	"harness/migrate.go":                         "runs that record a fact only within a text",
 	"harness/problems.go: parseExit":             "runtimes that report an exit only as a text",
 	"harness/notes.go: Warnings":                 "a stored result marks its remarks by repeating them",
@@ -30,15 +30,15 @@ var mayReadText = map[string]string{
 	"internal/dev/picturetest/sentences.go":      "a test that reads a report as a person would",
 
 	// These compare two texts from the same source, which a rewording changes alike.
-	"checker/keys.go: BrokenKeys":                 "finds the parts that belong to the same check",
-	"internal/check/signature/signature.go: IsOf": "the property of a signature is an identifier",
-	"checker/verdict.go: joinSummaries":           "avoids saying a thing twice",
-	"harness/report/page.go: newPage":             "avoids saying a thing twice",
-	"harness/report/verdict.go: verdictRows":      "avoids saying a thing twice",
-	"harness/report/verdict.go: newWeakerModels":  "avoids saying a thing twice",
-	"nemesis/fault.go: With":                      "avoids saying a thing twice",
-	"cmd/senkei/faults.go: listFaults":            "shortens a line for display",
-	"internal/base/redact/redact.go: Error":       "masks secrets",
+	"checker/keys.go: BrokenKeys":                  "finds the parts that belong to the same check",
+	"harness/verdict/signature/signature.go: IsOf": "the property of a signature is an identifier",
+	"checker/verdict.go: joinSummaries":            "avoids saying a thing twice",
+	"harness/report/page.go: newPage":              "avoids saying a thing twice",
+	"harness/report/verdict.go: verdictRows":       "avoids saying a thing twice",
+	"harness/report/verdict.go: newWeakerModels":   "avoids saying a thing twice",
+	"nemesis/fault.go: With":                       "avoids saying a thing twice",
+	"cmd/senkei/faults.go: listFaults":             "shortens a line for display",
+	"internal/base/redact/redact.go: Error":        "masks secrets",
 
 	// These read what other programs wrote.
 	"harness/cluster/docker/daemon.go: canUpdate":             "the Docker daemon",
@@ -46,20 +46,20 @@ var mayReadText = map[string]string{
 	"harness/systems/declared/transaction.go: runRedisTxn":    "Redis",
 	"harness/systems/declared/unclear.go: isProtocolError":    "net/http",
 	"harness/systems/declared/validate_rules.go: checkRules":  "NATS",
-	"internal/harness/stacktrace/cause.go":                    "the output of nodes and workload programs",
-	"internal/harness/stacktrace/scanner.go":                  "the output of nodes and workload programs",
-	"internal/harness/stacktrace/tracebacks.go":               "the output of nodes and workload programs",
-	"internal/virtual/world/log_watch.go: take":               "the log of a node",
+	"harness/internal/stacktrace/cause.go":                    "the output of nodes and workload programs",
+	"harness/internal/stacktrace/scanner.go":                  "the output of nodes and workload programs",
+	"harness/internal/stacktrace/tracebacks.go":               "the output of nodes and workload programs",
+	"internal/gosim/world/log_watch.go: take":                 "the log of a node",
 	"internal/base/gostack/gostack.go":                        "Go's tracebacks",
-	"internal/extras/why/stuck.go: describeWait":              "Go's tracebacks",
+	"internal/why/stuck.go: describeWait":                     "Go's tracebacks",
 	"internal/base/gocmd/gocmd.go: Output":                    "the go command",
 	"internal/base/gocmd/cgo.go: hasFailed":                   "the go command",
 	"internal/base/gocmd/complaints.go: Complaints":           "the go command",
-	"internal/harness/compose/composefile/load.go: Fire":      "compose-go",
-	"history/edn/form/form.go: duplicateKeyword":              "EDN keywords",
-	"history/edn/text_ignored.go: mayBeginOperation":          "Jepsen's log",
+	"harness/cluster/compose/composefile/load.go: Fire":       "compose-go",
+	"history/formats/edn/form/form.go: duplicateKeyword":      "EDN keywords",
+	"history/formats/edn/text_ignored.go: mayBeginOperation":  "Jepsen's log",
 	"history/formats/detect.go: looksKV":                      "EDN keywords",
-	"history/porcupinelog/kv.go: unknownFields":               "EDN keywords",
+	"history/formats/porcupinelog/kv.go: unknownFields":       "EDN keywords",
 }
 
 func TestNoCodeDependsOnTheWordingOfAMessage(t *testing.T) {

@@ -65,7 +65,7 @@ func TestOnlyOnePackageParsesYAML(t *testing.T) {
 		for _, spec := range s.file.Imports {
 			path := importPath(spec)
 			if strings.Contains(path, "compose-go") {
-				require.Equal(t, "internal/harness/compose/composefile", s.dir, "%s: only that package checks a compose file's limits", s.path)
+				require.Equal(t, "harness/cluster/compose/composefile", s.dir, "%s: only that package checks a compose file's limits", s.path)
 			}
 			if !strings.Contains(path, "yaml") || strings.HasPrefix(path, "senkei/") {
 				continue
@@ -97,7 +97,7 @@ func TestTheHarnessComparesNoNameOfARuntime(t *testing.T) {
 	}
 
 	for _, s := range sources(t) {
-		if !underAny(s.dir, []string{"harness", "harness/loop", "harness/expect"}) {
+		if !underAny(s.dir, []string{"harness", "harness/runner/loop", "harness/verdict/expect"}) {
 			continue
 		}
 		for n := range ast.Preorder(s.file) {
@@ -109,7 +109,7 @@ func TestTheHarnessComparesNoNameOfARuntime(t *testing.T) {
 				operands = []ast.Expr{n.Tag}
 			}
 			if slices.ContainsFunc(operands, isRuntime) {
-				t.Errorf("%s: ask for a trait instead; see internal/harness/traits", s.set.Position(n.Pos()))
+				t.Errorf("%s: ask for a trait instead; see harness/cluster/traits", s.set.Position(n.Pos()))
 			}
 		}
 	}

@@ -18,26 +18,26 @@ import (
 var pure = []string{
 	// base
 	"internal/base/cmdline", "internal/base/errmark", "internal/base/exchange", "internal/base/textfmt",
-	"internal/base/logline", "internal/base/textfile", "internal/base/yamlread", "harness/schema", "harness/spelling",
+	"internal/base/logline", "internal/base/textfile", "internal/base/yamlread", "internal/base/schema", "internal/base/spelling",
 
 	// history
-	"history", "history/edn/", "history/instant", "history/internal/", "history/porcupinelog", "history/table",
-	"history/txn/", "internal/check/diskloss",
+	"history", "history/formats/edn/", "history/instant", "history/internal/", "history/formats/porcupinelog", "history/formats/table",
+	"history/txn/", "harness/cluster/diskloss",
 
 	// checker
-	"checker/", "internal/check/changes", "internal/check/converge", "internal/check/observed",
-	"internal/check/replicas", "internal/check/secondopinion", "internal/check/signature", "internal/check/violation",
+	"checker/", "checker/changes", "checker/converge", "checker/observed",
+	"harness/verdict/replicas", "checker/linearizable/secondopinion", "harness/verdict/signature", "checker/violation",
 
 	// plan and harness
-	"workloads", "nemesis", "harness/cluster", "harness/expect", "harness/loop", "internal/check/election",
-	"internal/harness/blame",
+	"workloads", "nemesis", "harness/cluster", "harness/verdict/expect", "harness/runner/loop", "harness/verdict/election",
+	"harness/verdict/blame",
 
 	// node
-	"machine", "node/codec", "node/explore", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica",
+	"machine", "node/codec", "internal/course/explore", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica",
 	"node/storage", "node/storage/memory",
 
 	// simulator
-	"harness/cluster/sim/", "harness/systems/reference",
+	"internal/sim/", "harness/systems/reference",
 
 	// run
 	"internal/maelstrom/protocol", "internal/maelstrom/service", "internal/maelstrom/workload",

@@ -14,11 +14,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
+	"senkei/internal/dev/golden"
 )
 
-// kindsWithoutWords lists the kinds that need no row in internal/check/signature/kinds.go.
+// kindsWithoutWords lists the kinds that need no row in harness/verdict/signature/kinds.go.
 var kindsWithoutWords = []string{
 	// These are signed with further facts of the run.
 	"not-linearizable", "lost", "missing", "node-crashed", "node-exited", "no-restart", "forbidden-line",
@@ -40,7 +40,7 @@ func TestKindsAndTheirSignaturesStayTheSame(t *testing.T) {
 
 			v := checker.Verdict{Property: "CHECK", Kind: checker.Kind(kind)}
 			if _, hasRow := signature.OfKind(v); !hasRow {
-				t.Errorf("%s: the kind %s needs a row in internal/check/signature/kinds.go", s.path, kind)
+				t.Errorf("%s: the kind %s needs a row in harness/verdict/signature/kinds.go", s.path, kind)
 			}
 			v.Subject = "SUBJECT"
 			signed, _ := signature.OfKind(v)
@@ -76,15 +76,15 @@ func constantsOfType(s source, pkg, name string) (values []string) {
 
 // mayLackKind lists the packages and files that set a status of Invalid without a kind, with the reason.
 var mayLackKind = map[string]string{
-	"checker/consistency":          "its own type of verdict; sessions.go converts it",
-	"checker/isolation":            "its own type of verdict; property.go converts it",
-	"harness/expect/expect.go":     "Expectation.check adds the kind",
-	"internal/check/tally":         "verdicts on many runs",
-	"internal/extras/replay/proof": "verdicts on many runs",
+	"checker/consistency":              "its own type of verdict; sessions.go converts it",
+	"checker/isolation":                "its own type of verdict; property.go converts it",
+	"harness/verdict/expect/expect.go": "Expectation.check adds the kind",
+	"internal/run/tally":               "verdicts on many runs",
+	"internal/replay/proof":            "verdicts on many runs",
 
 	"internal/run/experiment/experimenttest": "a fake, whose runs come with their signatures",
-	"internal/extras/replay/plan.go":         "the outcome of a plan comes with its signatures",
-	"internal/check/converge/converge.go":    "every finding has a kind",
+	"internal/replay/plan.go":                "the outcome of a plan comes with its signatures",
+	"checker/converge/converge.go":           "every finding has a kind",
 	"internal/maelstrom/figures.go":          "its verdicts have a kind whatever their status",
 }
 
@@ -94,7 +94,7 @@ func TestEveryViolationHasAKind(t *testing.T) {
 			continue
 		}
 		for _, at := range violationsWithoutKind(s.file) {
-			t.Errorf("%s: this Invalid verdict needs a Kind, and a row in internal/check/signature/kinds.go", s.set.Position(at))
+			t.Errorf("%s: this Invalid verdict needs a Kind, and a row in harness/verdict/signature/kinds.go", s.set.Position(at))
 		}
 	}
 }

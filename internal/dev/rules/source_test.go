@@ -15,7 +15,7 @@ func TestSourceHasEveryFileOfTheProgramsThatSenkeiBuilds(t *testing.T) {
 	const format = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.ImportPath}}/{{.}} {{end}}` +
 		`{{range .EmbedFiles}}{{$.ImportPath}}/{{.}} {{end}}{{end}}`
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", format,
-		"./cmd/...", "./internal/virtual/driver", "./harness/play").Output()
+		"./cmd/...", "./internal/gosim/driver", "./internal/course/play").Output()
 	require.NoError(t, err)
 	files := strings.Fields(string(out))
 	require.Contains(t, files, "senkei/cmd/senkei/main.go")

@@ -23,8 +23,8 @@ const warningList = "docs/reference/warnings.md"
 
 // verdictPackages lists the packages that make or print verdicts.
 var verdictPackages = []string{
-	"cmd/senkei/", "senkeitest/", "simtest", "harness", "harness/expect", "harness/loop", "harness/campaign", "harness/matrix",
-	"internal/check/", "internal/harness/", "internal/run/", "internal/extras/", "internal/maelstrom", "internal/virtual/launch",
+	"cmd/senkei/", "senkeitest/", "simtest", "harness", "harness/verdict/expect", "harness/runner/loop", "internal/campaign", "internal/campaign/matrix",
+	"internal/check/", "internal/harness/", "internal/run/", "internal/extras/", "internal/maelstrom", "internal/gosim/launch",
 }
 
 // The reasons why a function may give a warning that is not listed.
@@ -43,18 +43,18 @@ var needsNoEntry = map[string]string{
 	"cmd/senkei/internal/simcmd/user_node.go: reportUserNodeFailure":       neverValid,
 	"cmd/senkei/internal/simcmd/user_node_output.go: addSavedPlan":         neverValid,
 	"cmd/senkei/internal/verdict/groups.go: AddGroups":                     neverValid,
-	"harness/expect/served.go: Scan":                                       neverValid,
+	"harness/verdict/expect/served.go: Scan":                               neverValid,
 	"harness/judge_facts.go":                                               neverValid,
 	"harness/judge.go: write":                                              neverValid,
-	"internal/extras/replay/proof/trial.go: Run":                           neverValid,
+	"internal/replay/proof/trial.go: Run":                                  neverValid,
 	"internal/maelstrom/judge.go: annotate":                                neverValid,
-	"internal/check/facts/facts.go":                                        neverValid,
-	"internal/check/pipeline/check.go: addDetails":                         neverValid,
-	"internal/check/tally/tally.go: Abort":                                 neverValid,
-	"internal/check/violation/picture.go":                                  neverValid,
-	"internal/extras/hunt/gaps.go: warnOfUndecidedSwaps":                   neverValid,
-	"internal/extras/sweep/seedsearch/no_service.go: watchService":         neverValid,
-	"internal/harness/recovery/recovery.go: NodesVerdict":                  neverValid,
+	"harness/verdict/facts/facts.go":                                       neverValid,
+	"checker/pipeline/check.go: addDetails":                                neverValid,
+	"internal/run/tally/tally.go: Abort":                                   neverValid,
+	"checker/violation/picture.go":                                         neverValid,
+	"internal/hunt/gaps.go: warnOfUndecidedSwaps":                          neverValid,
+	"internal/sweep/seedsearch/no_service.go: watchService":                neverValid,
+	"harness/verdict/recovery/recovery.go: NodesVerdict":                   neverValid,
 	"internal/maelstrom/figures.go: checkAvailability":                     neverValid,
 	"internal/maelstrom/figures.go: checkSuccesses":                        neverValid,
 	"internal/maelstrom/stall.go: explainStalls":                           neverValid,
@@ -67,16 +67,16 @@ var needsNoEntry = map[string]string{
 	"harness/migrate_result.go: migrateResult":             passesOn,
 	"harness/judge_defined_faults.go: acceptedMaintenance": passesOn,
 	"harness/judge_result_files.go: writeFiles":            passesOn,
-	"internal/virtual/launch/run.go: newJob":               passesOn,
+	"internal/gosim/launch/run.go: newJob":                 passesOn,
 
 	"cmd/senkei/internal/maelstromcmd/maelstrom.go: warnOfPastedDashes": ofNoVerdict,
 	"cmd/senkei/internal/replaycmd/replay_seeds.go: saveScenario":       ofNoVerdict,
 	"cmd/senkei/internal/simcmd/sim.go: MarkLatest":                     ofNoVerdict,
-	"internal/extras/replay/recording/store.go: relocate":               ofNoVerdict,
+	"internal/replay/recording/store.go: relocate":                      ofNoVerdict,
 	"internal/run/experiment/simrunner/debug.go":                        ofNoVerdict,
 
-	"internal/check/pipeline/ignored.go: reportRevisions": ofFileFormat,
-	"internal/extras/certcheck/verify.go: Verify":         ofFileFormat,
+	"checker/pipeline/ignored.go: reportRevisions": ofFileFormat,
+	"internal/certcheck/verify.go: Verify":         ofFileFormat,
 }
 
 func TestEveryWarningBesideAValidVerdictIsListed(t *testing.T) {
@@ -94,7 +94,7 @@ func TestEveryWarningBesideAValidVerdictIsListed(t *testing.T) {
 	}
 
 	for _, s := range sources(t) {
-		if !underAny(s.dir, verdictPackages) || under(s.dir, "internal/harness/compose/") { // its notes are on the user's file
+		if !underAny(s.dir, verdictPackages) || under(s.dir, "harness/cluster/compose/") { // its notes are on the user's file
 			continue
 		}
 		for _, decl := range s.file.Decls {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/harness/loopback"
+	"senkei/harness/cluster/loopback"
 )
 
 // Reserve returns a TCP address of 127.0.0.1 that is reserved until the test ends. Connections to it are refused,

@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 
 	"senkei/checker"
+	"senkei/checker/converge"
 	"senkei/history"
-	"senkei/internal/check/converge"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/workloads"
 )

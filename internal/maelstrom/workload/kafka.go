@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
+	"senkei/checker/converge"
 	"senkei/history"
-	"senkei/internal/check/converge"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/workloads"
 )

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/converge"
 	"senkei/history"
-	"senkei/internal/check/converge"
 	"senkei/internal/maelstrom/protocol"
 	"senkei/workloads"
 )

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"senkei/harness"
-	"senkei/internal/virtual/job"
+	"senkei/internal/gosim/job"
 )
 
 // InputFile is the name of the file that holds a run's spec.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 var (

@@ -11,10 +11,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
+	"senkei/internal/run/tally"
 )
 
 // seeds returns a simulated spec for each of the seeds 1 to n.

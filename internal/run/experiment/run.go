@@ -7,10 +7,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
-	"senkei/internal/virtual/trace"
+	"senkei/internal/gosim/trace"
+	"senkei/internal/run/tally"
 )
 
 // Run is a run that has ended.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/check/judge"
 )
 
 // Runner makes runs on one build of one store. Its methods may be called concurrently.
@@ -102,7 +102,7 @@ func (j Judge) Check(ctx context.Context, run *Run) error {
 	result, err := j(ctx, run.Dir)
 
 	// A run that was ended by force may have left files that cannot be read to their end.
-	isUndecided := errors.Is(err, judge.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
+	isUndecided := errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
 	if isUndecided && ctx.Err() == nil {
 		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
 		err = nil

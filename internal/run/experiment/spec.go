@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/reproduce"
-	"senkei/harness/simulation"
 	"senkei/history"
-	"senkei/internal/virtual/trace"
+	"senkei/internal/gosim/trace"
+	"senkei/internal/run/reproduce"
+	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 )

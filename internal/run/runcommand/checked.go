@@ -8,13 +8,13 @@ import (
 	"os"
 
 	"senkei/checker/isolation"
+	"senkei/checker/pipeline"
 	"senkei/checker/specs"
 	"senkei/harness"
+	"senkei/harness/verdict/signature"
 	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/check/pipeline"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
+	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness"
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 func TestOnlyARunWhoseFailuresAreAllKnownExitsWithZero(t *testing.T) {

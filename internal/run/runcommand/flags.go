@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/checker/isolation"
-	"senkei/harness/catalogue"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/catalogue"
 	"senkei/nemesis"
 	"senkei/node/bugs"
 )

@@ -12,7 +12,7 @@ import (
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/local"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/cluster/processes"
+	"senkei/internal/base/processes"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/userfaults"
 )

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/harness"
-	"senkei/internal/harness/traits"
+	"senkei/harness/cluster/traits"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"

@@ -5,9 +5,9 @@ import (
 	"context"
 	"path"
 
+	"senkei/harness/cluster/compose/composefile"
+	"senkei/harness/cluster/compose/services"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/harness/compose/composefile"
-	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/check/judge"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/usage"
 )
@@ -136,7 +136,7 @@ func checkBriefly(ctx context.Context, dir harness.Dir, workload string) checker
 		return checker.Verdict{}
 	}
 
-	ctx, cancel := judge.WithTimeLimit(ctx, trialCheckTime)
+	ctx, cancel := parallel.WithTimeLimit(ctx, trialCheckTime)
 	defer cancel()
 	result, _ := harness.JudgeWith(ctx, dir, w, harness.JudgeOptions{
 		Properties: harness.RunProperties(), Limits: checker.Limits{MemoryBytes: trialMemoryBytes}, VerdictOnly: true,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/spelling"
+	"senkei/internal/base/spelling"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"

@@ -9,10 +9,10 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/internal/run/userfaults"
-	"senkei/internal/virtual/simcontainer"
 )
 
 // Runtime is a row of the table of runtimes.

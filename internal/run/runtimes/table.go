@@ -14,11 +14,11 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/local"
-	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/simulation"
 )
 
 // Auto is the default value of --runtime. It selects Docker if the daemon answers and can run the store's nodes, and

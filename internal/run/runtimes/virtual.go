@@ -9,10 +9,10 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/history"
+	"senkei/internal/gosim/job"
+	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
-	"senkei/internal/virtual/job"
-	"senkei/internal/virtual/simcontainer"
 )
 
 // virtualRuntime stands for the runtime that simulates unchanged Go programs. That runtime lives in another process,

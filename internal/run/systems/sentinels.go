@@ -3,8 +3,8 @@ package systems
 import (
 	_ "embed"
 
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/systems/declared"
-	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/usage"
 )
 

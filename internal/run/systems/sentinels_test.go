@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/harness/compose/services"
+	"senkei/harness/cluster/compose/services"
 )
 
 func TestAServerIsReadyWithoutItsSentinelApart(t *testing.T) {

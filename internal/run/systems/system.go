@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/compose/services"
 	"senkei/harness/systems/declared"
 	"senkei/history"
 	"senkei/internal/base/child"
 	"senkei/internal/base/redact"
-	"senkei/internal/harness/compose/services"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/workloads"

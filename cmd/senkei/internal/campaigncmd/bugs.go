@@ -10,10 +10,10 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/catalogue"
-	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/catalogue"
+	"senkei/internal/sim/simulation"
 	"senkei/node/bugs"
 )
 

@@ -11,11 +11,11 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/catalogue"
-	"senkei/harness/simulation"
-	"senkei/internal/extras/campaignrunner"
-	"senkei/internal/extras/sweep"
+	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/catalogue"
+	"senkei/internal/sim/simulation"
+	"senkei/internal/sweep"
 	"senkei/node/bugs"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/campaign"
-	"senkei/harness/simulation"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/simulation"
 )
 
 // Campaign returns "senkei campaign". A campaign is a YAML file that describes many tests. It is split

@@ -12,10 +12,10 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/verdict"
-	"senkei/harness/campaign"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/run/tally"
 )
 
 // This file prints the verdict on a campaign.

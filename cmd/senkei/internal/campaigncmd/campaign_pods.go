@@ -11,8 +11,8 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/campaign"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/run/usage"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/campaign"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/sweep"
+	"senkei/internal/campaign"
+	"senkei/internal/sweep"
 )
 
 // campaignProgress shows a status line with the number of shards, runs and findings so far. Its methods are

@@ -8,11 +8,11 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
-	"senkei/harness/campaign"
-	"senkei/harness/campaign/wall"
 	"senkei/harness/report"
-	"senkei/internal/extras/campaignrunner"
-	"senkei/internal/extras/player"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/campaign/wall"
+	"senkei/internal/course/player"
 	"senkei/internal/run/usage"
 )
 

@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/campaign"
-	"senkei/harness/campaign/kubernetes"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/campaign/kubernetes"
 	"senkei/internal/run/usage"
 )
 

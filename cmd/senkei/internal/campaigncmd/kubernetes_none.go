@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness/campaign"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign"
+	"senkei/internal/campaign/campaignrunner"
 )
 
 // This file replaces kubernetes.go in a build without the Kubernetes libraries. When a command needs those

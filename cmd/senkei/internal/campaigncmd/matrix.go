@@ -10,9 +10,9 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/matrix"
 	"senkei/internal/base/checkout"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"

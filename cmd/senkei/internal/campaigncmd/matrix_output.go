@@ -10,10 +10,10 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdict"
-	"senkei/harness/matrix"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/campaignrunner"
+	"senkei/internal/campaign/campaignrunner"
+	"senkei/internal/campaign/matrix"
+	"senkei/internal/run/tally"
 )
 
 // This file prints the progress and the outcome of "senkei matrix".

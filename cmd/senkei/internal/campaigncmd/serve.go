@@ -4,9 +4,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness/serve"
 	"senkei/internal/base/checkout"
 	"senkei/internal/run/usage"
+	"senkei/internal/serve"
 )
 
 // Serve returns the command "senkei serve".

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/usage"
@@ -85,7 +85,7 @@ func (l *CheckLimits) Checker() checker.Limits {
 func (l *CheckLimits) CheckRun(
 	ctx context.Context, errs io.Writer, dir harness.Dir, workload string, certificate harness.Output,
 ) (runcommand.Checked, error) {
-	ctx, cancel := judge.WithTimeLimit(ctx, l.Time)
+	ctx, cancel := parallel.WithTimeLimit(ctx, l.Time)
 	defer cancel()
 	ctx, shown := terminal.ShowCheckProgress(ctx, errs)
 	defer shown.Close()
@@ -107,7 +107,7 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (run
 		ctx, limits.Time = context.WithoutCancel(ctx), min(limits.Time, interruptedCheckTime)
 	}
 	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", harness.Output{})
-	if errors.Is(err, judge.ErrCheckTimeout) || errors.Is(err, judge.ErrInterrupted) {
+	if errors.Is(err, parallel.ErrCheckTimeout) || errors.Is(err, parallel.ErrInterrupted) {
 		err = fmt.Errorf("%w\nThe history is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return result, err

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/internal/virtual/simcontainer"
+	"senkei/internal/gosim/simcontainer"
 )
 
 // This file goes on with a command in a container, if it simulates Go programs and this machine cannot. See package

@@ -13,8 +13,8 @@ import (
 
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/report/junit"
 	"senkei/internal/base/output"
-	"senkei/internal/check/junit"
 	"senkei/internal/run/usage"
 )
 

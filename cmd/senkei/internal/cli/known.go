@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 )
 
 // KnownFlag is the pflag.Value of --known. It reads the file at once, so that a mistake costs no run.

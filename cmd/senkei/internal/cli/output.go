@@ -14,10 +14,10 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
+	"senkei/internal/gosim/launch"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/launch"
+	"senkei/internal/run/tally"
 )
 
 // PrintResult prints the result. If an output file could not be written, it returns that error. Otherwise it returns the

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
+	"senkei/internal/course/explore"
 	"senkei/internal/run/usage"
-	"senkei/node/explore"
 )
 
 // This file implements "senkei explore", a bounded model check of the Raft implementation. Package explore

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/node/explore"
+	"senkei/internal/course/explore"
 )
 
 func TestExplorationPrintsAViolation(t *testing.T) {

@@ -17,10 +17,10 @@ import (
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/labrunner"
+	"senkei/internal/course/labrunner"
+	"senkei/internal/course/labs"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/usage"
-	"senkei/node/labs"
 )
 
 // Lab returns "senkei lab". A lab is an exercise in which the user rewrites some functions of the reference

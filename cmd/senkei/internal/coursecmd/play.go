@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness/play"
-	"senkei/harness/simulation"
-	"senkei/internal/extras/player"
+	"senkei/internal/course/play"
+	"senkei/internal/course/player"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/simulation"
 	"senkei/machine/program"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay/recording"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"

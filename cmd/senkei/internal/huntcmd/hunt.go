@@ -14,7 +14,7 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/internal/base/checkout"
-	"senkei/internal/extras/hunt"
+	"senkei/internal/hunt"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"

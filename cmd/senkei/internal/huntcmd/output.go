@@ -12,11 +12,11 @@ import (
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdict"
+	"senkei/harness/report/junit"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/junit"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/hunt"
+	"senkei/internal/hunt"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/run/tally"
 )
 
 // This file prints the progress and the outcome of "senkei hunt".

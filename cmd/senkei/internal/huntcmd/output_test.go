@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/check/junit"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/hunt"
+	"senkei/harness/report/junit"
+	"senkei/internal/hunt"
+	"senkei/internal/run/tally"
 )
 
 func TestSummaryOfAHuntNamesAllThatItLeftOut(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/internal/extras/replay"
-	"senkei/internal/extras/replay/recording"
-	"senkei/internal/virtual/launch"
+	"senkei/internal/gosim/launch"
+	"senkei/internal/replay"
+	"senkei/internal/replay/recording"
 )
 
 // stopTolerance is how far from --at a stop may be without an explanation.

@@ -10,8 +10,8 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/replay"
-	"senkei/internal/extras/replay/proof"
+	"senkei/internal/replay"
+	"senkei/internal/replay/proof"
 )
 
 // This file prints the replays of a run on real nodes.

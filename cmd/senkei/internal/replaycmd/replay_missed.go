@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/harness"
-	"senkei/harness/simulation"
 	"senkei/internal/base/cmdline"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay/recording"
+	"senkei/internal/sim/simulation"
 )
 
 // This file handles a replay that ran differently from a recorded failure, and passed. A fix looks like that, but so

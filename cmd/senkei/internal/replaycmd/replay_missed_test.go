@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay/recording"
 )
 
 func TestAReplayThatMissesItsBugNeverAdvisesItself(t *testing.T) {

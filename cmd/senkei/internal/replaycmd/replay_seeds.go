@@ -18,13 +18,13 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/replay"
-	"senkei/internal/extras/replay/proof"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay"
+	"senkei/internal/replay/proof"
+	"senkei/internal/replay/recording"
+	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/internal/extras/replay"
+	"senkei/internal/replay"
 	"senkei/internal/run/runcommand"
 )
 

@@ -8,15 +8,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
 	"senkei/harness"
-	"senkei/harness/simulation"
-	"senkei/internal/check/signature"
-	"senkei/internal/extras/replay/proof"
-	"senkei/internal/extras/replay/recording"
+	"senkei/harness/verdict/signature"
+	"senkei/internal/dev/golden"
+	"senkei/internal/replay/proof"
+	"senkei/internal/replay/recording"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/runsetup"
+	"senkei/internal/sim/simulation"
 )
 
 func TestAKnownBugReplaysByItsName(t *testing.T) {

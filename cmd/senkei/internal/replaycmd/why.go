@@ -13,24 +13,24 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record/diagnosis"
 	"senkei/harness/report"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/diagnosis"
-	"senkei/internal/check/judge"
-	"senkei/internal/check/tally"
-	"senkei/internal/extras/replay"
-	"senkei/internal/extras/replay/recording"
-	"senkei/internal/extras/why"
+	"senkei/internal/replay"
+	"senkei/internal/replay/recording"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
+	"senkei/internal/why"
 )
 
 // These bound the verdict's reason and the search's conclusion, so that the log and the stacks stand out.
@@ -163,7 +163,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 }
 
 func (f *replayFlags) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
-	ctx, cancel := judge.WithTimeLimit(ctx, f.Limits.Time)
+	ctx, cancel := parallel.WithTimeLimit(ctx, f.Limits.Time)
 	defer cancel()
 	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: f.Limits.Checker(), VerdictOnly: true})
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/check/diagnosis"
+	"senkei/harness/record/diagnosis"
 	"senkei/internal/run/experiment/experimenttest"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/simulation"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
+	"senkei/internal/sim/simulation"
 )
 
 // ShowShrinking writes the shrinker's progress to errs until the returned function is called. It sets

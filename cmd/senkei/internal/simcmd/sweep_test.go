@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/internal/extras/sweep"
+	"senkei/internal/sweep"
 )
 
 func TestProgressDoesNotCountAStarvedSeedAsFailed(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/verdict"
 	"senkei/harness"
-	"senkei/harness/simulation"
-	"senkei/harness/simulation/trial"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/extras/replay/recording"
+	"senkei/internal/replay/recording"
+	"senkei/internal/sim/simulation"
+	"senkei/internal/sim/trial"
 )
 
 // This file holds the paragraphs of the verdict of "senkei sim --node".

@@ -10,8 +10,8 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
+	"senkei/internal/gosim/coverage"
 	"senkei/internal/run/usage"
-	"senkei/internal/virtual/coverage"
 )
 
 // This file implements "senkei sim SYSTEM --cover".

@@ -10,11 +10,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/judge"
 )
 
 // This file implements two progress displays on top of StatusLine: RunProgress while a test runs, and
@@ -164,9 +164,9 @@ func ShowCheckProgress(ctx context.Context, out io.Writer) (context.Context, *Te
 	if w.Width == 0 {
 		return ctx, w
 	}
-	gauge := &judge.Gauge{}
+	gauge := &parallel.Gauge{}
 	w.stop = startTicker(RedrawInterval, func() { w.Redraw(CheckProgressText(gauge.Progress(), TimeLeft(ctx))) })
-	return judge.WithGauge(ctx, gauge), w
+	return parallel.WithGauge(ctx, gauge), w
 }
 
 // Write prints text above the progress line.
@@ -193,7 +193,7 @@ func TimeLeft(ctx context.Context) time.Duration {
 }
 
 // CheckProgressText formats the progress line of a check. left is the time until its limit.
-func CheckProgressText(p judge.Progress, left time.Duration) string {
+func CheckProgressText(p parallel.Progress, left time.Duration) string {
 	doing := "read " + textfmt.Bytes(p.Read)
 	switch {
 	case p.Violated:

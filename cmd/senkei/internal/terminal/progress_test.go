@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/golden"
+	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/harness/cluster/live"
-	"senkei/harness/loop"
+	"senkei/harness/runner/loop"
 	"senkei/history"
-	"senkei/internal/check/judge"
+	"senkei/internal/dev/golden"
 )
 
 func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
@@ -103,7 +103,7 @@ func TestNotesAppearAboveTheProgressLine(t *testing.T) {
 }
 
 func TestCheckProgressText(t *testing.T) {
-	for want, p := range map[string]judge.Progress{
+	for want, p := range map[string]parallel.Progress{
 		"read 1.5 MB of 20 MB; 10s of --check-time left":                   {Size: 20e6, Read: 1.5e6},
 		"checked 3 of 7 keys; 10s of --check-time left":                    {Size: 20e6, Read: 20e6, Keys: 7, Judged: 3},
 		"checked all 7 keys, writing the result; 10s of --check-time left": {Keys: 7, Judged: 7},

@@ -9,7 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/loop"
+	"senkei/harness/runner/loop"
 	"senkei/internal/run/runcommand"
 )
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/cluster/sim"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/run/tally"
+	"senkei/internal/sim"
 )
 
 // This file shows the groups of a tally: the runs that failed with the same signature.

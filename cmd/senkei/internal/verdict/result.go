@@ -7,9 +7,9 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/harness/report/junit"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/junit"
 	"senkei/internal/run/runcommand"
 )
 

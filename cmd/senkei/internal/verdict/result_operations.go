@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/violation"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/harness/verdict/untested"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/violation"
-	"senkei/internal/harness/untested"
 	"senkei/internal/run/runcommand"
 )
 

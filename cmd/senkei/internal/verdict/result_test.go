@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/golden"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/dev/golden"
 	"senkei/internal/run/runcommand"
 )
 

@@ -9,8 +9,8 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
 	"senkei/internal/run/runcommand"
+	"senkei/internal/run/tally"
 )
 
 // This file holds the paragraphs that the verdicts on many runs share.

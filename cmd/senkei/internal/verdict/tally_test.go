@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/internal/check/tally"
+	"senkei/internal/run/tally"
 )
 
 func TestAVerdictOnManyRunsGivesEachWarningOnce(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 )
 

@@ -11,9 +11,9 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/check/tally"
+	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
-	"senkei/internal/virtual/launch"
+	"senkei/internal/run/tally"
 	"senkei/nemesis"
 )
 

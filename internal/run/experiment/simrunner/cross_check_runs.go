@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/internal/check/signature"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/internal/check/signature"
-	"senkei/internal/check/tally"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/tally"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"os"
 	"time"
 
+	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
-	"senkei/internal/virtual/launch"
 )
 
 // PrepareDebug returns the build on which to debug a run, and the stop at a target such as "n2". That build is an

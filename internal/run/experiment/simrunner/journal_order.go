@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/internal/check/diskloss"
-	"senkei/internal/check/signature"
+	"senkei/harness/cluster/diskloss"
+	"senkei/harness/verdict/signature"
+	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"
-	"senkei/internal/virtual/trace"
 )
 
 // This file finds out whether a failure needs a power cut that broke a journal's order.

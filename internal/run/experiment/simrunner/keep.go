@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/parallel"
 	"senkei/harness"
-	"senkei/internal/check/judge"
+	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
-	"senkei/internal/virtual/launch"
 )
 
 // This file moves a run to the store, and gives it its final verdict and report.
@@ -156,7 +156,7 @@ func (s *Runner) rejudge(ctx context.Context, r *experiment.Run) error {
 	result, err := s.Judge(ctx, r.Dir)
 
 	// The first verdict stands if this one ran out of time, or the run was ended before its files were whole.
-	if errors.Is(err, judge.ErrCheckTimeout) || (err != nil && r.HasOverstayed()) {
+	if errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && r.HasOverstayed()) {
 		return nil
 	}
 	if err == nil && result.Checks.Status == r.Result.Checks.Status {

@@ -15,10 +15,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/internal/gosim/coverage"
+	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
-	"senkei/internal/virtual/coverage"
-	"senkei/internal/virtual/launch"
 )
 
 // Options are the settings that all runs of a [Runner] share.

@@ -1,0 +1,229 @@
+// Package recovery holds the rule of evidence: what worked before the faults must work after them.
+//
+//   - Every key with an acknowledged update is read.
+//   - Each form of request that had an effect has one again, through each node that is known to share that work.
+//   - Each watch delivers a final change.
+//   - Every node starts, stays up and answers, and the replicas agree.
+//
+// A [Baseline] learns from the run's operations what worked, and a [Probe] demands it again. The run fills in a
+// [Record] with whatever is missing, and the verdicts follow from that. Missing evidence makes a run invalid only if a
+// node is dead or hangs, or if no node serves a request. Any other gap makes it unknown.
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"senkei/checker"
+	"senkei/harness/cluster"
+	"senkei/harness/verdict/blame"
+	"senkei/history"
+	"senkei/internal/base/textfmt"
+)
+
+// The kinds of this package's verdicts. They are stored in result.json.
+const (
+	// Exited means that a node exited on its own, or was down at the end.
+	Exited checker.Kind = "node-exited"
+	// Crashed means that a node logged a panic or another fatal error.
+	Crashed checker.Kind = "node-crashed"
+	// NoRestart means that a node could not be started again.
+	NoRestart checker.Kind = "no-restart"
+	// ReadOnly means that the store served reads after the faults, but no write.
+	ReadOnly checker.Kind = "read-only"
+)
+
+// Record holds the facts about a recovery that the history lacks. The zero value shows no failure. A Record is stored
+// in test.json, so the JSON names must not change (see docs/compatibility.md). Times are in ns on the run's clock.
+type Record struct {
+	// Exits holds the first and the last exit of each node that exited on its own.
+	Exits []cluster.ExitError `json:"exits,omitempty"`
+	// Restarted lists the nodes of Exits that were started again, and were up in the end.
+	Restarted []history.NodeID `json:"restarted,omitempty"`
+	// Down lists the nodes that were not up when the run ended.
+	Down []DownNode `json:"down,omitempty"`
+	// Downtimes lists when nodes were starting or had exited, although no fault was in force on them.
+	Downtimes []Downtime `json:"downtimes,omitempty"`
+	// Writes is set if no update at all succeeded before the final reads, or none after them. In runs of earlier
+	// releases, it may also record a success.
+	Writes *WriteProbe `json:"writes,omitempty"`
+	// Gaps lists what else worked before the faults, and did not work after them.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// Unreliable is set if the store failed most requests throughout the run, so that Gaps may be chance.
+	Unreliable bool `json:"unreliable,omitempty"`
+	// Rereads is the period in which the final reads were repeated, because some keys had not been returned yet.
+	Rereads history.Period `json:"rereads,omitzero"`
+	// Unsettled describes each replica that had its time to agree with the others, and did not.
+	Unsettled []string `json:"unsettled,omitempty"`
+	// Faults counts the faults whose injection began.
+	Faults int `json:"faults,omitempty"`
+	// Unsurvivable describes the first of them that a correct store need not recover from.
+	Unsurvivable string `json:"unsurvivable,omitempty"`
+}
+
+// DownNode is a node that was not up after the faults.
+type DownNode struct {
+	Node  history.NodeID `json:"node"`
+	Start StartResult    `json:"start,omitempty"`
+	// Tried is for how long the node had failed to start when the run gave up.
+	Tried time.Duration `json:"tried,omitempty"`
+}
+
+// StartResult says what came of the attempts to start a node.
+type StartResult string
+
+const (
+	Undecided    StartResult = ""        // the attempts were cut short, or failed for a reason of Senkei's
+	Started      StartResult = "started" // it stayed up
+	KeepsExiting StartResult = "exits"
+	Hangs        StartResult = "hangs" // it runs, but does not become ready
+)
+
+// CannotStart reports whether the node has had all its time to start, in vain.
+func (d DownNode) CannotStart() bool { return d.Start == KeepsExiting || d.Start == Hangs }
+
+// Downtime is a period in which a node was not up.
+type Downtime struct {
+	Node history.NodeID `json:"node"`
+	From time.Duration  `json:"from"`
+	To   time.Duration  `json:"to"`
+}
+
+// WriteProbe is the result of the writes that a run tried after its final reads.
+type WriteProbe struct {
+	// Function is that of the writes that failed. It is empty in runs of earlier releases.
+	Function history.Func `json:"function,omitempty"`
+	// LastWrite is when the last such acknowledged write of the history ended, or 0 if there is none.
+	LastWrite time.Duration `json:"last_write"`
+	Succeeded bool          `json:"succeeded"`
+	Failures  int           `json:"failures"`
+	// Unclear is set if the last failure may not be the store's: it was not asked, or its answer was not understood.
+	Unclear bool          `json:"unclear,omitempty"`
+	Cause   string        `json:"cause,omitempty"` // quotes the last failure
+	Until   time.Duration `json:"until"`
+}
+
+// FailuresMin is how often a start or a request must fail before that counts.
+const FailuresMin = blame.FailuresMin
+
+// exitRunes limits the quotation of an exit.
+const exitRunes = 400
+
+// AddExits records the exits that err, the error of Cluster.Close, reports.
+func (r *Record) AddExits(err error) {
+	switch err := err.(type) {
+	case cluster.ExitError:
+		if last := len(r.Exits) - 1; last > 0 && r.Exits[last-1].Node == err.Node && r.Exits[last].Node == err.Node {
+			r.Exits = r.Exits[:last]
+		}
+		err.Text = textfmt.Truncate(err.Text, exitRunes)
+		r.Exits = append(r.Exits, err)
+	case interface{ Unwrap() error }:
+		r.AddExits(err.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, joined := range err.Unwrap() {
+			r.AddExits(joined)
+		}
+	}
+}
+
+// NodesVerdict judges whether every node started and stayed up. doubt, if not empty, is a sentence that says why the
+// store need not be to blame.
+func (r Record) NodesVerdict(doubt string) checker.Verdict {
+	if r.Faults == 0 && doubt == "" {
+		doubt = "There was no fault, so the command that starts the node may be wrong"
+	}
+	if reason := r.describeFailedStarts(); reason != "" {
+		return accuse(NoRestart, "a node cannot start again", reason, doubt)
+	}
+	v := checker.Verdict{Kind: Exited, Summary: checker.NothingProved}
+	switch {
+	case len(r.Exits) > 0:
+		v.Reason = r.WithRestart(r.Exits[0].Text)
+	case len(r.Down) > 0:
+		v.Reason = fmt.Sprintf("%s did not come back in time after a fault", r.Down[0].Node)
+	default:
+		return checker.Verdict{Status: checker.Valid}
+	}
+	return v
+}
+
+// WithRestart adds to the reason of a verdict that the first node that exited came back, if it did.
+func (r Record) WithRestart(reason string) string {
+	if len(r.Exits) == 0 || !slices.Contains(r.Restarted, r.Exits[0].Node) {
+		return reason
+	}
+
+	n, start := r.Exits[0].Node, "The next start"
+	if slices.ContainsFunc(r.Exits[1:], func(e cluster.ExitError) bool { return e.Node == n }) {
+		start = "A later start"
+	}
+	return fmt.Sprintf("%s. %s of %s worked", strings.TrimSuffix(reason, "."), start, n)
+}
+
+// describeFailedStarts explains the first node that cannot start, and names the others. It returns "" if there is none.
+func (r Record) describeFailedStarts() (text string) {
+	var others []history.NodeID
+	for _, d := range r.Down {
+		exit, exited := r.lastExit(d.Node)
+		tried := textfmt.Duration(d.Tried.Truncate(time.Second))
+		switch {
+		case !d.CannotStart():
+		case text != "":
+			others = append(others, d.Node)
+		case d.Start == Hangs:
+			text = fmt.Sprintf("%s was restarted and runs, but was not ready after %s without any fault.", d.Node, tried)
+		case exited:
+			text = fmt.Sprintf("%s exited whenever it was started, and still did after %s without any fault. "+
+				"The last time, %s.", d.Node, tried, exit.Text)
+		}
+	}
+	if len(others) > 0 {
+		text += fmt.Sprintf(" %s did not start either.", textfmt.Enumerate(others))
+	}
+	return text
+}
+
+func (r Record) lastExit(n history.NodeID) (_ cluster.ExitError, found bool) {
+	for _, exit := range slices.Backward(r.Exits) {
+		if exit.Node == n {
+			return exit, true
+		}
+	}
+	return cluster.ExitError{}, false
+}
+
+// Verdict judges whether the store accepted a write after the faults. doubt is as for [Record.NodesVerdict].
+func (p WriteProbe) Verdict(doubt string) checker.Verdict {
+	switch {
+	case p.Succeeded && p.LastWrite > 0:
+		return checker.Verdict{Status: checker.Valid}
+	case p.Succeeded:
+		return checker.Verdict{
+			Kind: checker.ThinEvidence, Summary: checker.NothingProved,
+			Reason: "no write succeeded before the final reads", Remedy: checker.MoreService,
+		}
+	case p.LastWrite == 0:
+		return checker.Verdict{
+			Kind: ReadOnly, Summary: checker.NothingProved,
+			Reason: "no write succeeded in the whole run; the clients may be sending wrong requests. " + p.Cause,
+		}
+	}
+	reason := fmt.Sprintf("The last write succeeded at %.1f s. The store answered the final reads, but none of the %s "+
+		"that followed succeeded, until %.1f s. %s", p.LastWrite.Seconds(), textfmt.Count(p.Failures, "write"),
+		p.Until.Seconds(), textfmt.Sentence(p.Cause))
+	return accuse(ReadOnly, "the store never accepted another write", reason, doubt)
+}
+
+// accuse returns an Invalid verdict, or an Unknown one if there is doubt.
+func accuse(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
+	if doubt != "" {
+		return checker.Verdict{Kind: kind, Summary: checker.NothingProved, Reason: reason + " " + doubt + "."}
+	}
+	return checker.Verdict{
+		Status: checker.Invalid, Kind: kind, Summary: summary,
+		Reason: reason + " If the store only needs more time, raise times.recover in the description.",
+	}
+}

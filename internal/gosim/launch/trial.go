@@ -1,0 +1,56 @@
+package launch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"senkei/harness"
+	"senkei/internal/gosim/job"
+	"senkei/internal/run/experiment"
+	"senkei/internal/run/systems"
+	"senkei/internal/run/usage"
+)
+
+// trialSeed is the seed of every trial, so that a description that is checked again meets the same run.
+const trialSeed = 1
+
+// Trial tries the store's description in a simulation, as [systems.RunTrial] does on real nodes, and writes its log to out.
+// system and set are the values of --system and --set from which the build was made.
+//
+// If a node makes a call that cannot be simulated, Trial returns a usage error that names its place.
+func (b *Build) Trial(ctx context.Context, system string, set []string, out io.Writer, verbose bool) (systems.TrialFindings, error) {
+	j, err := b.newJob(experiment.Spec{Test: harness.Test{
+		System: system, Set: set, Runtime: harness.Virtual, Seed: trialSeed, Nodes: systems.TrialNodes(b.system),
+		OpTimeout: harness.Duration(systems.TrialOpTimeout),
+	}})
+	if err != nil {
+		return systems.TrialFindings{}, err
+	}
+	j.Trial, j.VerboseTrial = true, verbose
+	j.Test.System = system // the log quotes it, and the job is not stored
+
+	dir, err := b.TempRun()
+	if err != nil {
+		return systems.TrialFindings{}, err
+	}
+
+	outcome, err := b.drive(ctx, j, dir, func(m job.Message) { fmt.Fprint(out, m.Log) })
+	switch {
+	case ctx.Err() != nil:
+		return systems.TrialFindings{}, ctx.Err()
+	case err != nil:
+		return systems.TrialFindings{}, err
+	case outcome.Unsupported != "":
+		return systems.TrialFindings{}, unsupportedError(system, outcome.Outcome)
+	case outcome.Findings == nil:
+		return systems.TrialFindings{}, errors.New(outcome.Err)
+	}
+	return *outcome.Findings, nil
+}
+
+// unsupportedError returns the usage error for a store whose node made a call that cannot be simulated.
+func unsupportedError(system string, o job.Outcome) error {
+	return usage.Errorf("%s cannot be simulated: %s", system, o.Unsupported)
+}
