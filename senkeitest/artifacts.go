@@ -40,7 +40,7 @@ func describeFailure(t testing.TB, p checker.Property, r *pipeline.Result, path 
 		fmt.Fprintf(&b, "Nothing could be left: %s\n", err)
 		return b.String()
 	}
-	page := r.Page()
+	page := report.OfCheck(r)
 	page.Name, page.Workload = t.Name(), r.Verdict.Property
 	if path == "" {
 		encode := func(w io.Writer) error { return history.Encode(w, page.History) }

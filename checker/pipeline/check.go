@@ -22,7 +22,6 @@ import (
 	"senkei/checker/parallel"
 	"senkei/checker/specs"
 	"senkei/checker/violation"
-	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/output"
 )
@@ -56,6 +55,8 @@ type Request struct {
 	Limits checker.Limits
 
 	Report, Certificate output.File
+	// RenderReport writes the page that goes into the file Report. It must be set if that file is.
+	RenderReport func(io.Writer, *Result) error
 	// If Evidence is set and an isolation level is violated, Result.Verdict includes the operations that show
 	// the violation. Finding those operations requires a second read of the file.
 	Evidence bool
@@ -215,7 +216,7 @@ func (p plan) writeReport(ctx context.Context, r *Result) error {
 	if p.Report.Path == "" {
 		return nil
 	}
-	page, err := Render(ctx, func(w io.Writer) error { return errors.Join(report.Write(w, r.Page()), r.Ops.Err()) })
+	page, err := Render(ctx, func(w io.Writer) error { return errors.Join(p.RenderReport(w, r), r.Ops.Err()) })
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.Report.Path, err)
 	}
@@ -381,21 +382,8 @@ func withoutDeletedKeys(ops []history.Op) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool { return isDeleted[op.In.Key] })
 }
 
-// Page returns the content of the HTML report.
-//
-// For a check of isolation levels, Page works only if Request.Report was set. Without that field, the
-// operations that the report shows are never loaded.
-func (r *Result) Page() report.Report {
-	r.Ops.SampleAround(checker.CoreOf(r.Verdict.Evidence))
-	page := report.Report{
-		Name: r.source.title(), Workload: r.Model, Duration: r.Ops.Duration, Verdict: r.Verdict,
-		Consistency: r.Consistency, History: r.Ops.History, All: r.Ops.ByKeyIfSampled(), Notes: r.Notes,
-	}
-	if r.Levels != nil {
-		page.Workload = string(r.Levels.Level)
-	}
-	return page
-}
+// Title returns the name of the history in a report.
+func (r *Result) Title() string { return r.source.title() }
 
 // WithCollectorControl lets checks tune the garbage collector so that they stay within their memory limit. The tuning
 // affects the whole process, so a main program may call this, but a library must not.

@@ -215,7 +215,7 @@ func checkDrawnVariant(t *testing.T, seed uint64) checker.Status {
 		pipeToStdin(t, content)
 		path = Stdin
 	}
-	req := Request{Read: ReadOptions{StreamAbove: rng.Int64N(2)}}
+	req := Request{Read: ReadOptions{StreamAbove: rng.Int64N(2)}, RenderReport: RenderReport}
 	for _, file := range []*output.File{&req.Report, &req.Certificate} {
 		if heads() {
 			file.Path = filepath.Join(t.TempDir(), "output")

@@ -18,7 +18,7 @@ import (
 func TestAReportPastTheHardDeadlineIsNotWritten(t *testing.T) {
 	r := checkText(t, event(0, "invoke", "read", "", "null")+event(0, "ok", "read", "", "null"), Request{})
 	dir := t.TempDir()
-	p := plan{Request: Request{Report: output.File{Path: filepath.Join(dir, "report.html")}}}
+	p := plan{Request: Request{Report: output.File{Path: filepath.Join(dir, "report.html")}, RenderReport: RenderReport}}
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := parallel.WithTimeLimit(t.Context(), time.Second)
 		defer cancel()

@@ -11,6 +11,7 @@ import (
 	"senkei/checker/pipeline"
 	"senkei/checker/specs"
 	"senkei/harness"
+	"senkei/harness/report"
 	"senkei/harness/verdict/signature"
 	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
@@ -47,6 +48,7 @@ type Checked struct {
 // It removes its temporary files before it returns, instead of leaving that to the caller. The caller goes on to
 // print the result, and if the output is a closed pipe, that kills the process before any cleanup can run.
 func CheckFile(ctx context.Context, path string, req pipeline.Request, reportCommand string) (Checked, error) {
+	req.RenderReport = report.WriteCheck
 	r, err := pipeline.Check(ctx, path, req)
 	if err != nil {
 		return Checked{}, err
