@@ -32,9 +32,11 @@ var Dockerfile string
 // Folders in which people start runs are embedded by pattern, so that their recordings stay out.
 //
 //go:embed go.mod go.sum Dockerfile README.md CONTRIBUTING.md *.go cmd/*/*.go cmd/senkei/internal/*/*.go
-//go:embed checker golden harness history machine nemesis node senkeitest simtest workloads
-//go:embed internal/base internal/check internal/extras internal/harness internal/maelstrom internal/run internal/gosim
-//go:embed internal/dev/testdir internal/dev/testlevel internal/dev/testport
+//go:embed checker harness history machine nemesis node senkeitest simtest workloads
+//go:embed internal/base internal/run internal/sim internal/gosim internal/maelstrom internal/compose
+//go:embed internal/campaign internal/certcheck internal/convert internal/course internal/hunt internal/replay
+//go:embed internal/scaffold internal/serve internal/setupcheck internal/shrink internal/sweep internal/why
+//go:embed internal/dev/golden internal/dev/testdir internal/dev/testlevel internal/dev/testport
 //go:embed docs/*.md docs/*/*.md docs/*.yaml docs/exercises/*.yaml docs/course/histories/*.jsonl
 //go:embed examples/schedules/*.yaml examples/python/*.py examples/python/*.yaml
 //go:embed docs/course/ja/*.md examples/*/README.md examples/systems/*/README.md internal/dev/*/README.md

@@ -18,42 +18,36 @@ import (
 
 // layers lists the layers from the bottom up. A package imports only packages of its own layer and of lower ones.
 //
-// Each layer is a few folders. The six single packages under harness/ are exceptions.
+// Each layer is a few whole folders. The one exception is the package harness/cluster, through which faults act.
 var layers = []layer{
-	{name: "base", packages: []string{".", "internal/base/", "internal/base/schema", "internal/base/spelling", "internal/base/processes"}},
+	{name: "base", packages: []string{".", "internal/base/"}},
 	{name: "history", packages: []string{"history/"}},
 	{name: "node", packages: []string{"node/", "machine/"}},
-	{name: "checker", packages: []string{"checker/", "internal/check/", "harness/report"}},
+	{name: "checker", packages: []string{"checker/"}},
 	{name: "plan", packages: []string{"workloads/", "nemesis/", "harness/cluster"}},
-	{name: "harness", packages: []string{"harness/", "internal/harness/"}},
-	{name: "run", packages: []string{"internal/run/", "internal/gosim/", "internal/maelstrom/"}},
-	{name: "extras", packages: []string{"internal/extras/"}},
+	{name: "harness", packages: []string{"harness/"}},
+	{name: "run", packages: []string{
+		"internal/run/", "internal/sim/", "internal/gosim/", "internal/maelstrom/", "internal/compose",
+	}},
+	{name: "features", packages: []string{"internal/"}},
 	{name: "front", packages: []string{"cmd/", "senkeitest/", "simtest"}},
-	{name: "dev", packages: []string{"internal/dev/", "golden", "internal/dev/browsertest", "examples/", "docs/"}},
+	{name: "dev", packages: []string{"internal/dev/", "examples/", "docs/"}},
 }
 
 // prohibitions lists the rules that do not follow from the order of the layers. They also cover indirect imports.
 var prohibitions = []prohibition{
 	{
-		rule: "the core knows no simulator, campaign or course",
-		from: []string{
-			"history/", "checker/", "workloads", "nemesis", "harness", "harness/cluster/docker", "harness/cluster/local",
-			"harness/systems/", "harness/cluster/agent/", "cmd/senkei-node",
-		},
-		never: []string{
-			"internal/sim/", "internal/sim/simulation/", "internal/campaign/", "internal/campaign/matrix", "internal/sim/catalogue/",
-			"internal/course/play/", "internal/serve", "internal/run/reproduce", "internal/course/labs", "internal/course/explore", "machine/",
-		},
-	},
-	{
 		rule:  "the harness and the libraries know no real system or runtime",
 		from:  []string{"harness", "senkeitest", "simtest"},
-		never: []string{"harness/systems/declared", "harness/systems/node", "harness/cluster/live", "internal/run/"},
+		never: []string{"harness/systems/declared/", "harness/systems/node", "harness/cluster/live", "internal/run/"},
 	},
 	{
-		rule:  "the commands' shared flags and printing know no extras",
-		from:  []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdict"},
-		never: []string{"internal/extras/"},
+		rule: "the commands' shared flags and printing know no features",
+		from: []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdict"},
+		never: []string{
+			"internal/campaign/", "internal/course/", "internal/hunt", "internal/replay/", "internal/scaffold/",
+			"internal/serve", "internal/shrink", "internal/sweep/", "internal/why",
+		},
 	},
 	{
 		rule: "a node contains nothing of the tester",
@@ -66,8 +60,11 @@ var prohibitions = []prohibition{
 		only: []string{"checker/verify/", "checker/certificate", "checker/model", "history/", "internal/base/"},
 	},
 	{
-		rule:  "the simulator uses no sockets or processes, so that it runs in a browser",
-		from:  []string{"internal/sim/", "internal/sim/simulation", "internal/course/play", "internal/course/play/wasm"},
+		rule: "the simulator uses no sockets or processes, so that it runs in a browser",
+		from: []string{
+			"internal/sim", "internal/sim/invariants", "internal/sim/rules", "internal/sim/steps", "internal/sim/simulation",
+			"internal/course/play", "internal/course/play/wasm",
+		},
 		never: []string{"net", "net/http", "os/exec", "node/storage/pebble"},
 	},
 	{

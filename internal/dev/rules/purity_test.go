@@ -17,31 +17,34 @@ import (
 // except each other, so everything that they call is pure too. Packages whose names end in "test" are exempt.
 var pure = []string{
 	// base
-	"internal/base/cmdline", "internal/base/errmark", "internal/base/exchange", "internal/base/textfmt",
-	"internal/base/logline", "internal/base/textfile", "internal/base/yamlread", "internal/base/schema", "internal/base/spelling",
+	"internal/base/cmdline", "internal/base/errmark", "internal/base/exchange", "internal/base/logline",
+	"internal/base/schema", "internal/base/spelling", "internal/base/textfile", "internal/base/textfmt",
+	"internal/base/yamlread",
 
 	// history
-	"history", "history/formats/edn/", "history/instant", "history/internal/", "history/formats/porcupinelog", "history/formats/table",
-	"history/txn/", "harness/cluster/diskloss",
-
-	// checker
-	"checker/", "checker/changes", "checker/converge", "checker/observed",
-	"harness/verdict/replicas", "checker/linearizable/secondopinion", "harness/verdict/signature", "checker/violation",
-
-	// plan and harness
-	"workloads", "nemesis", "harness/cluster", "harness/verdict/expect", "harness/runner/loop", "harness/verdict/election",
-	"harness/verdict/blame",
+	"history", "history/formats/edn/", "history/formats/porcupinelog", "history/formats/table",
+	"history/formats/txnfiles", "history/instant", "history/internal/", "history/txn/",
 
 	// node
-	"machine", "node/codec", "internal/course/explore", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica",
-	"node/storage", "node/storage/memory",
+	"machine", "node/codec", "node/kv/", "node/limits", "node/marks", "node/raft", "node/replica", "node/storage",
+	"node/storage/memory",
 
-	// simulator
-	"internal/sim/", "harness/systems/reference",
+	// checker
+	"checker/",
 
-	// run
+	// plan and harness
+	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
+	"harness/systems/reference", "harness/verdict/blame", "harness/verdict/election", "harness/verdict/expect",
+	"harness/verdict/replicas", "harness/verdict/signature",
+
+	// run and features
+	"internal/sim", "internal/sim/internal/", "internal/sim/invariants", "internal/sim/rules", "internal/sim/steps",
 	"internal/maelstrom/protocol", "internal/maelstrom/service", "internal/maelstrom/workload",
+	"internal/course/explore",
 }
+
+// schedulers lists the packages below a pure folder that spread its work over the processors, within a time limit.
+var schedulers = []string{"checker/blackbox", "checker/parallel", "checker/pipeline"}
 
 // pureImports lists the external packages that pure packages may import. Their impure parts are
 // listed in impure.
@@ -79,7 +82,7 @@ var impure = map[string][]string{
 
 // isPure reports whether a package of Senkei must be pure.
 func isPure(pkg string) bool {
-	return underAny(pkg, pure) && !strings.HasSuffix(pkg, "test")
+	return underAny(pkg, pure) && !underAny(pkg, schedulers) && !strings.HasSuffix(pkg, "test")
 }
 
 // impureImports returns a message for each import of s that a pure package must not have.

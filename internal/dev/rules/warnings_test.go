@@ -23,8 +23,12 @@ const warningList = "docs/reference/warnings.md"
 
 // verdictPackages lists the packages that make or print verdicts.
 var verdictPackages = []string{
-	"cmd/senkei/", "senkeitest/", "simtest", "harness", "harness/verdict/expect", "harness/runner/loop", "internal/campaign", "internal/campaign/matrix",
-	"internal/check/", "internal/harness/", "internal/run/", "internal/extras/", "internal/maelstrom", "internal/gosim/launch",
+	"cmd/senkei/", "senkeitest/", "simtest",
+	"checker/changes", "checker/converge", "checker/linearizable/secondopinion", "checker/parallel", "checker/pipeline",
+	"harness", "harness/record/", "harness/runner/", "harness/verdict/",
+	"internal/campaign", "internal/campaign/campaignrunner", "internal/campaign/matrix", "internal/certcheck",
+	"internal/course/labrunner", "internal/gosim/launch", "internal/hunt", "internal/maelstrom", "internal/replay/",
+	"internal/run/", "internal/setupcheck", "internal/shrink", "internal/sweep/", "internal/why",
 }
 
 // The reasons why a function may give a warning that is not listed.
