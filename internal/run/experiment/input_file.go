@@ -58,7 +58,8 @@ func ReadSpec(dir harness.Dir) (Spec, error) {
 			return Spec{}, fmt.Errorf("it has version %d, and this senkei reads version %d", stored.Version, inputVersion)
 		}
 
-		faults, err := job.DecodeSchedule(stored.Faults, stored.Test.Defined)
-		return Spec{Test: stored.Test.Migrate().Settings(), Faults: faults, Disks: stored.Disks, FollowsLeader: stored.FollowsLeader}, err
+		test := stored.Test.Migrate().Settings()
+		faults, err := job.DecodeSchedule(stored.Faults, test.Defined)
+		return Spec{Test: test, Faults: faults, Disks: stored.Disks, FollowsLeader: stored.FollowsLeader}, err
 	})
 }

@@ -187,7 +187,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	switch other := r.OtherExample(); {
 	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
 	case r.IsMeasurement && r.Before.Found > 0 && r.MeasureCommand != "" && run.Scenario != nil:
-		v.Add(verdict.RankEssential, "The file's rate was measured under other rules, so it confirms no fix until it is saved with a new rate.")
+		v.Add(verdict.RankEssential, "The file has other rules, so it confirms no fix until it is saved with a new rate.")
 		v.AddCode(verdict.RankLink, "Save it", replayOnSameStore(cmd, run.Name()).Flag("save", run.Name()).String())
 	case r.IsMeasurement && r.Before.Found > 0:
 		addBaseline(v, r)
