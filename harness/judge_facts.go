@@ -23,6 +23,7 @@ import (
 	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file gathers the facts about a failure from the files of its run. No verdict depends on them, so a file that
@@ -49,7 +50,7 @@ func playsOf(s nemesis.Schedule) (plays []facts.Play) {
 // withSceneNames returns stored plays with the names that Senkei prints for their scenes.
 func withSceneNames(stored []facts.Play) (plays []facts.Play) {
 	for _, p := range stored {
-		p.Scene = nemesis.SceneName(p.Scene)
+		p.Scene = scenes.Name(p.Scene)
 		plays = append(plays, p)
 	}
 	return plays

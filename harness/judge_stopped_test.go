@@ -13,13 +13,14 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 	"senkei/workloads"
 )
 
 // runStopped runs a replicated store under a long kill with an expectation, and a second kill that never begins.
 func runStopped(t *testing.T, ctx context.Context, s *replicatedStore, progress func(Snapshot)) (Dir, Result) {
 	run := nemesis.Profile{Nodes: s.Nodes(), Kinds: nemesis.Kinds(), Duration: time.Minute}
-	schedule, err := run.ReadSchedule(strings.NewReader(`
+	schedule, err := schedulefile.Read(run, strings.NewReader(`
 - {at: 1s, for: 20s, fault: kill, targets: [n2, n3], expect: {leader: none}}
 - {at: 30s, for: 1s, fault: kill, targets: n1}`), nil)
 	require.NoError(t, err)

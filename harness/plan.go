@@ -9,10 +9,11 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/verdict/facts"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
-// Plan generates a random fault schedule from t.Seed. If t.Profile is set, it names the nemesis.Mix from
+// Plan generates a random fault schedule from t.Seed. If t.Profile is set, it names the scenes.Mix from
 // which the faults are drawn. Otherwise the faults are of the kinds in t.Nemesis.
 //
 // "all" is the table of known fault kinds, and offers says which faults the runtime can inject.
@@ -54,7 +55,7 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 		OpTimeout:      time.Duration(t.OpTimeout),
 	}
 	if t.Profile == nemesis.DefaultMix && !t.canTestMajority() {
-		p.Skip = append(slices.Clip(p.Skip), nemesis.AvailabilityScene)
+		p.Skip = append(slices.Clip(p.Skip), scenes.Availability)
 	}
 	if t.Profile != "" || len(t.Nemesis) == 0 {
 		return p, nil
@@ -78,7 +79,7 @@ func (t Test) faultProfile(all nemesis.Table, offers cluster.Offers) (nemesis.Pr
 // whichever nodes are away.
 func (t Test) clientsMin() int { return 2 * len(t.Nodes) }
 
-// canTestMajority reports whether [nemesis.AvailabilityScene] shows if a bare majority of the store serves.
+// canTestMajority reports whether [scenes.Availability] shows if a bare majority of the store serves.
 func (t Test) canTestMajority() bool {
 	// A lock may stay with a client of a dead node. The clients then turn to other locks, but only to test a promise.
 	if w, err := workloads.Named(t.Workload); err == nil && takesLocks(w) && !t.MajorityServes {
@@ -97,7 +98,7 @@ func (t Test) mayNeedEveryNode() bool {
 
 // warnsOfMajority reports whether the run itself warns if a bare majority accepts no write; see [run.recordMajority].
 func (t Test) warnsOfMajority() bool {
-	isPlanned := slices.ContainsFunc(t.Plays, func(p facts.Play) bool { return p.Scene == nemesis.AvailabilityScene })
+	isPlanned := slices.ContainsFunc(t.Plays, func(p facts.Play) bool { return p.Scene == scenes.Availability })
 	return isPlanned && t.canTestMajority()
 }
 
@@ -107,7 +108,7 @@ func drawSchedule(rng *rand.Rand, p nemesis.Profile, mixName string) (nemesis.Sc
 		return nemesis.Plan(rng, p)
 	}
 
-	mix, err := p.Kinds.FindMix(mixName)
+	mix, err := scenes.FindMix(p.Kinds, mixName)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 func TestNoDrawnScheduleHasWhatIsSkipped(t *testing.T) {
@@ -20,7 +21,7 @@ func TestNoDrawnScheduleHasWhatIsSkipped(t *testing.T) {
 				s, err := Plan(test, nemesis.Kinds(), nil)
 				require.NoError(t, err)
 				for _, step := range s {
-					if nemesis.SceneName(step.Scene) == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
+					if scenes.Name(step.Scene) == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
 						n++
 					}
 				}

@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -159,7 +160,7 @@ func (s *quorumStore) apply(p history.Process, in history.Input) (out history.Ou
 // playMajority plays the scene of a bare majority on s. The test's unset settings get defaults.
 func playMajority(t *testing.T, s quorumStore, test Test) Result {
 	s.fake = newFake()
-	test.Name, test.Profile, test.Workload = "majority", nemesis.AvailabilityScene, cmp.Or(test.Workload, "register")
+	test.Name, test.Profile, test.Workload = "majority", scenes.Availability, cmp.Or(test.Workload, "register")
 	test.Nodes, test.Clients, test.Keys, test.OpsPerKey, test.Seed = s.Nodes(), 6, 2, 400, 1
 	test.Without = []history.Func{history.CAS, history.Drain}
 	test.Time = Duration(30 * time.Second)
@@ -240,7 +241,7 @@ func TestClientsThatWaitForLostWritesAccuseNoMajority(t *testing.T) {
 
 func TestThePromiseIsNotTestedOnNodesThatRestartEmpty(t *testing.T) {
 	test := Test{
-		Profile: nemesis.AvailabilityScene, Crash: KeepsNothing, Nodes: newFake().Nodes(), Clients: 6, Time: Duration(time.Minute),
+		Profile: scenes.Availability, Crash: KeepsNothing, Nodes: newFake().Nodes(), Clients: 6, Time: Duration(time.Minute),
 	}
 	_, err := Plan(test, nemesis.Kinds(), nil)
 	require.NoError(t, err)
@@ -252,7 +253,7 @@ func TestThePromiseIsNotTestedOnNodesThatRestartEmpty(t *testing.T) {
 
 func TestWithoutAReportedLeaderTheFirstWritesEndNoFault(t *testing.T) {
 	test := Test{
-		Profile: nemesis.AvailabilityScene, MajorityServes: true, Nodes: newFake().Nodes(), Clients: 6, Time: Duration(time.Minute),
+		Profile: scenes.Availability, MajorityServes: true, Nodes: newFake().Nodes(), Clients: 6, Time: Duration(time.Minute),
 	}
 
 	firstEvent := func(offers cluster.Offers) nemesis.Event {

@@ -12,6 +12,7 @@ import (
 	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file takes a run through its phases: a wait for the store's first success; the main phase, in which clients run
@@ -181,7 +182,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	// A bare majority gets its whole time to recover, even if the run's time is up.
 	isDecided := func() bool { return !r.injector.TestsPromise() || nothingToLearn() }
 	if !isDecided() {
-		limit := r.cluster.Now() + nemesis.AvailabilityRunTime(r.test.RecoveryTime())
+		limit := r.cluster.Now() + scenes.AvailabilityRunTime(r.test.RecoveryTime())
 		err := r.drive(ctx, phaseDriving, limit, isDecided)
 		r.outcome.Time = Duration(r.cluster.Now())
 		if err != nil || calmSince > 0 {

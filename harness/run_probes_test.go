@@ -11,6 +11,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // elusiveKill is a kill that cannot be observed between 3 s and 6 s.
@@ -26,7 +27,7 @@ func (f elusiveKill) Bind(v nemesis.View) (nemesis.Fault, error) {
 	return elusiveKill{bound.(nemesis.Kill)}, nil
 }
 
-func (f elusiveKill) Probe(ctx context.Context, c cluster.Cluster, want nemesis.Wanted) (string, error) {
+func (f elusiveKill) Probe(ctx context.Context, c cluster.Cluster, want nemesis.FaultState) (string, error) {
 	if now := c.Now(); now > 3*time.Second && now < 6*time.Second {
 		return "", errors.New("the probe is broken")
 	}
@@ -43,7 +44,7 @@ func TestFailedObservationsWarnOnce(t *testing.T) {
 
 func TestASkippedStepHasItsWrittenNumber(t *testing.T) {
 	run := nemesis.Profile{Nodes: newFake().Nodes(), Kinds: nemesis.Kinds(), Duration: time.Minute}
-	s, err := run.ReadSchedule(strings.NewReader("- {at: 2s, for: 1s, fault: clock, jump: 1m, targets: n1}"), nil)
+	s, err := schedulefile.Read(run, strings.NewReader("- {at: 2s, for: 1s, fault: clock, jump: 1m, targets: n1}"), nil)
 	require.NoError(t, err)
 	require.Len(t, s, 2, "the clock jumps back")
 

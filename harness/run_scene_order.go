@@ -6,13 +6,14 @@ import (
 
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
 // This file says which scenes a default run needs most. They come in the order of the plan, and before all others.
 
 // basicScenes suit every store, whatever its protocol. They are the first of the plan.
-var basicScenes = []string{pauseScene, "kill-all-twice", nemesis.AvailabilityScene, "isolate-leader-kill-next"}
+var basicScenes = []string{pauseScene, "kill-all-twice", scenes.Availability, "isolate-leader-kill-next"}
 
 // lockScene is the one default scene in which clients keep their locks. Other workloads gain little from it.
 const lockScene = "kill-leader-hold-locks"
@@ -28,11 +29,11 @@ const (
 // needsPlay reports whether a default run with the workload w needs a scene that has had so many plays. It needs the basic
 // scenes first, then the one for locks or further pauses, and then those that aim at a situation of Raft.
 func (r *run) needsPlay(w workloads.Workload, scene string, plays int) bool {
-	name := nemesis.SceneName(scene)
+	name := scenes.Name(scene)
 	if plays == 0 && slices.Contains(basicScenes, name) {
 		return true
 	}
-	if takesLocks(w) && !slices.Contains(r.injector.Played(), nemesis.SceneID(lockScene)) {
+	if takesLocks(w) && !slices.Contains(r.injector.Played(), scenes.ID(lockScene)) {
 		return plays == 0 && name == lockScene
 	}
 	if name == pauseScene && r.needsPause(w, plays) {

@@ -11,6 +11,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -50,7 +51,7 @@ func runScenes(t *testing.T, lasts time.Duration, s nemesis.Schedule) (Test, his
 }
 
 func TestASlowStoreGetsTimeToServeBetweenScenes(t *testing.T) {
-	adaptive, err := nemesis.FindMix("adaptive")
+	adaptive, err := scenes.FindMix(nil, "adaptive")
 	require.NoError(t, err)
 	f := newFake()
 	s, err := adaptive.Plan(rand.New(rand.NewPCG(1, 3)), nemesis.Profile{Nodes: f.Nodes(), Kinds: nemesis.Kinds(), Offers: cluster.Offer(cluster.CanKill, cluster.CanInspect, cluster.CanTellStatus), Duration: 3 * time.Minute})
@@ -75,7 +76,7 @@ func TestScenesAbandonMissingTriggers(t *testing.T) {
 	for i := range 200 {
 		step := nemesis.Step{At: time.Duration(i) * time.Second, For: time.Second, Fault: kill, Scene: "sudden", After: nemesis.Events{"1ms"}}
 		if i%2 == 0 {
-			step.Scene, step.After = nemesis.SceneID("kill-leader-uncommitted"), nemesis.Events{nemesis.Uncommitted}
+			step.Scene, step.After = scenes.ID("kill-leader-uncommitted"), nemesis.Events{nemesis.Uncommitted}
 		}
 		s = append(s, step)
 	}

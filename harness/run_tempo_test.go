@@ -15,6 +15,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -79,7 +80,7 @@ func runSluggish(t *testing.T, s *sluggishStore, lasts time.Duration, schedule n
 
 func playScenes(t *testing.T, names ...string) nemesis.Schedule {
 	p := nemesis.Profile{Nodes: newFake().Nodes(), Kinds: nemesis.Kinds()}
-	s, err := nemesis.Script(rand.New(rand.NewPCG(1, 3)), p, names...)
+	s, err := scenes.Script(rand.New(rand.NewPCG(1, 3)), p, names...)
 	require.NoError(t, err)
 	return s
 }
@@ -103,7 +104,7 @@ func TestAStoreThatNeverServesGetsNoFaults(t *testing.T) {
 func TestASceneWaitsUntilTheStoreServesAgain(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), afterRestart: 30 * time.Second}
 	test, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
-	require.Equal(t, []string{nemesis.SceneID("kill-majority"), nemesis.SceneID("kill-majority")}, test.Played)
+	require.Equal(t, []string{scenes.ID("kill-majority"), scenes.ID("kill-majority")}, test.Played)
 	require.Greater(t, h.Faults[1].Start, h.Faults[0].End+30*time.Second)
 	require.Less(t, s.now, 100*time.Second, "the run ends once its scenes are played")
 }

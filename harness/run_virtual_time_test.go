@@ -14,6 +14,7 @@ import (
 	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -127,7 +128,7 @@ func TestAMixedRunNeedsOnlyOneOfItsFaults(t *testing.T) {
 		_, r := (&batchingStore{fake: newFake(), missedKinds: []string{"pause"}}).runOn(t, Virtual, profile, steps...)
 		return r.Verdict
 	}
-	require.Equal(t, "valid", verdict(nemesis.MixedProfile, kill))
-	require.Equal(t, "unknown", verdict(nemesis.MixedProfile))
+	require.Equal(t, "valid", verdict(scenes.MixedProfile, kill))
+	require.Equal(t, "unknown", verdict(scenes.MixedProfile))
 	require.Equal(t, "unknown", verdict("", kill))
 }

@@ -16,6 +16,7 @@ import (
 	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -83,7 +84,7 @@ type Test struct {
 	// The kinds of operation that were left out of the workload because the system does not support them.
 	Without []history.Func   `json:"without,omitempty" part:"setting"`
 	Nemesis []string         `json:"nemesis" part:"setting"`           // fault kinds; each must be applied at least once
-	Profile string           `json:"profile,omitempty" part:"setting"` // a predefined mix of faults; see nemesis.Mixes
+	Profile string           `json:"profile,omitempty" part:"setting"` // a predefined mix of faults; see scenes.Mixes
 	Nodes   []history.NodeID `json:"nodes" part:"setting"`
 	// Skip lists the kinds of fault and the scenes that the user left out.
 	Skip nemesis.Skip `json:"skip,omitempty" part:"setting"`
@@ -347,7 +348,7 @@ func (t Test) followsStore() bool {
 // maySkipFaults reports whether the run is a test even if some of its faults do not happen, or meet no operation.
 // The faults of the profile "mixed" compete for their targets, and other seeds make up for those that lose.
 func (t Test) maySkipFaults() bool {
-	return t.traits().SimulatesPrograms() && t.Profile == nemesis.MixedProfile
+	return t.traits().SimulatesPrograms() && t.Profile == scenes.MixedProfile
 }
 
 // RecoveryTime returns how long the store may take to serve once no fault is in force.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file enforces the fault budget: the set of faults that a replicated log promises to survive. If a
@@ -26,22 +27,22 @@ import (
 // diskLossBudget returns how many more nodes may lose their disks, given the faults in force. If that number
 // is zero, it returns an error instead.
 func (v View) diskLossBudget() (int, error) {
-	most, lost := maxMinority(len(v.voters())), 0
+	most, lost := MaxMinority(len(v.Voters())), 0
 	for _, d := range v.Held {
 		if len(d.Removed) > 0 {
-			return 0, fmt.Errorf("no disk may be lost while %s is not a member", joinNames(d.Removed))
+			return 0, fmt.Errorf("no disk may be lost while %s is not a member", textfmt.JoinCommas(d.Removed))
 		}
 		lost += len(d.Lost)
 	}
 	if lost >= most {
 		return 0, fmt.Errorf("no more than %d of %d nodes may be without their disks, and %d are",
-			most, len(v.voters()), lost)
+			most, len(v.Voters()), lost)
 	}
 	return most - lost, nil
 }
 
-// maxMinority returns the size of the largest minority of the nodes.
-func maxMinority(nodes int) int { return (nodes - 1) / 2 }
+// MaxMinority returns the size of the largest minority of the nodes.
+func MaxMinority(nodes int) int { return (nodes - 1) / 2 }
 
 // bindForDiskLoss picks the nodes that will lose their disks. It fails if at least half of the nodes would then
 // be without a disk, or if a member is currently removed.
@@ -53,7 +54,7 @@ func (t Targets) bindForDiskLoss(v View) (Targets, error) {
 	bound, err := t.Bind(v.excluding(func(d Damage) []history.NodeID { return d.Disks }))
 	if n := len(bound.Names); err == nil && n > most {
 		return t, fmt.Errorf("%d nodes are too many: no more than %d of %d may lose their disks now",
-			n, most, len(v.voters()))
+			n, most, len(v.Voters()))
 	}
 	return bound, err
 }
@@ -74,12 +75,12 @@ func (t Targets) checkForDiskLoss() error {
 func (t Targets) bindForRemoval(v View) (Targets, error) {
 	for _, d := range v.Held {
 		if len(d.Lost) > 0 {
-			return t, fmt.Errorf("no member may be removed while %s is without its disk", joinNames(d.Lost))
+			return t, fmt.Errorf("no member may be removed while %s is without its disk", textfmt.JoinCommas(d.Lost))
 		}
 	}
 	bound, err := t.Bind(v)
-	if n := len(bound.Names); err == nil && n > len(v.voters())/2 {
-		return t, fmt.Errorf("%d of %d nodes are more than half of them: remove fewer", n, len(v.voters()))
+	if n := len(bound.Names); err == nil && n > len(v.Voters())/2 {
+		return t, fmt.Errorf("%d of %d nodes are more than half of them: remove fewer", n, len(v.Voters()))
 	}
 	return bound, err
 }

@@ -27,7 +27,7 @@ func TestPlanStaysWithinDiskBudget(t *testing.T) {
 		leader := rapid.SampledFrom(p.Nodes).Draw(t, "leader")
 		var force Schedule
 		for _, step := range plan(t, rng.Uint64(), p) {
-			force = slices.DeleteFunc(force, func(f Step) bool { return f.end() <= step.At })
+			force = slices.DeleteFunc(force, func(f Step) bool { return f.End() <= step.At })
 			v := View{Nodes: p.Nodes, Leader: leader, Rand: rng}
 			for _, f := range force {
 				v.Held = append(v.Held, f.Fault.Damage())
@@ -55,7 +55,7 @@ func TestAPlanNeverLosesADiskWhileANodeIsRemoved(t *testing.T) {
 		s := plan(t, seed, p)
 		for i, a := range s {
 			for _, b := range s[i+1:] {
-				if b.At >= a.end() {
+				if b.At >= a.End() {
 					continue
 				}
 				together++

@@ -1,14 +1,13 @@
 package nemesis
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file holds the fault budget of the crash-stop model, in which a node that crashes never returns. A store that
@@ -42,15 +41,15 @@ func StopsForGood(f Fault) bool {
 // StopsForGood reports whether the function [StopsForGood] holds for the faults of this kind.
 func (k Kind) StopsForGood() bool { return StopsForGood(k.zero) }
 
-// checkNoRestart returns an error if f makes sense only for a store whose nodes can restart.
-func checkNoRestart(f Fault) error {
+// CheckNoRestart returns an error if f makes sense only for a store whose nodes can restart.
+func CheckNoRestart(f Fault) error {
 	if StopsForGood(f) {
 		return nil
 	}
 
 	restarting := []cluster.Capability{cluster.CanKill, cluster.CanTroubleDisks, cluster.CanLimitMemory, cluster.CanReplace}
 	needsRestart := slices.ContainsFunc(f.Needs(), func(can cluster.Capability) bool { return slices.Contains(restarting, can) })
-	if d, _ := definitionOf(f); needsRestart || d.Effect == Crashes {
+	if d, _ := DefinitionOf(f); needsRestart || d.Effect == Crashes {
 		return fmt.Errorf("%w, and this fault needs nodes that can restart", ErrBeyondCrashStop)
 	}
 	return nil
@@ -63,19 +62,19 @@ func BindCrashStop(f Fault, v View) (Fault, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNoRestart(bound); err != nil {
+	if err := CheckNoRestart(bound); err != nil {
 		return Bound(bound, err)
 	}
 
 	if len(bound.Damage().Removed) > 0 && len(v.Crashed) > 0 {
-		return Bound(bound, fmt.Errorf("no member may be removed after %s crashed for good", joinNames(v.Crashed)))
+		return Bound(bound, fmt.Errorf("no member may be removed after %s crashed for good", textfmt.JoinCommas(v.Crashed)))
 	}
 	if !StopsForGood(bound) {
 		return bound, nil
 	}
 	for _, d := range v.Held {
 		if len(d.Removed) > 0 {
-			return Bound(bound, fmt.Errorf("no node may crash for good while %s is not a member", joinNames(d.Removed)))
+			return Bound(bound, fmt.Errorf("no node may crash for good while %s is not a member", textfmt.JoinCommas(d.Removed)))
 		}
 	}
 	return Bound(bound, checkMinorities(v.Roles.For(v.Nodes), slices.Concat(v.Crashed, HitBy(bound))))
@@ -84,10 +83,10 @@ func BindCrashStop(f Fault, v View) (Fault, error) {
 // checkMinorities returns an error unless the crashed nodes are a minority of each role.
 func checkMinorities(roles cluster.Roles, crashed []history.NodeID) error {
 	for _, r := range roles {
-		lost := len(r.Nodes) - len(otherNodes(r.Nodes, crashed))
-		if most := maxMinority(len(r.Nodes)); lost > most {
+		lost := len(r.Nodes) - len(OtherNodes(r.Nodes, crashed))
+		if most := MaxMinority(len(r.Nodes)); lost > most {
 			return fmt.Errorf("%w, so at most %d of %s may crash in a run, and this makes %d",
-				ErrBeyondCrashStop, most, joinNames(r.Nodes), lost)
+				ErrBeyondCrashStop, most, textfmt.JoinCommas(r.Nodes), lost)
 		}
 	}
 	return nil
@@ -96,50 +95,7 @@ func checkMinorities(roles cluster.Roles, crashed []history.NodeID) error {
 // CrashesMax returns how many nodes of a cluster may crash in the crash-stop model.
 func CrashesMax(roles cluster.Roles) (most int) {
 	for _, r := range roles {
-		most += maxMinority(len(r.Nodes))
+		most += MaxMinority(len(r.Nodes))
 	}
 	return most
-}
-
-// checkCrashStop reports the steps of a handwritten schedule that exceed the promise crash-stop, as far as that shows
-// before the run. s holds the resolved steps.
-func (f *scheduleFile) checkCrashStop(s Schedule) {
-	if !f.CrashStop || len(f.mistakes) > 0 {
-		return
-	}
-	hasExpectations := slices.ContainsFunc(s, func(step Step) bool { return len(step.Expect) > 0 })
-
-	// Play the crashes on paper. The first survivor that can lead stands in for the leader.
-	v := f.view()
-	v.Rand = rand.New(rand.NewPCG(0, 0))
-	for i, step := range s {
-		if step.Fault == nil {
-			continue
-		}
-		d := f.drafts[cmp.Or(step.Written, i+1)-1]
-		if err := checkNoRestart(step.Fault); err != nil {
-			d.fail(d.node, "%s: %w", step.Fault, err)
-		}
-		if !StopsForGood(step.Fault) {
-			continue
-		}
-
-		v.Leader = otherNodes(v.leaderNodes(), v.Crashed)[0]
-		v.Trigger = v.Leader
-		bound, err := BindCrashStop(step.Fault, v)
-		if err == nil {
-			v.Crashed = append(v.Crashed, HitBy(bound)...)
-		}
-
-		switch endsEarly := len(step.After) > 0 || step.end() < f.Duration; {
-		case errors.Is(err, ErrBeyondCrashStop):
-			d.fail(d.node, "%w", err)
-		case step.Again(1):
-			d.fail(d.node, "%w, so a crash cannot repeat: write one step for each", ErrBeyondCrashStop)
-		case endsEarly && hasExpectations: // they may count on the node's return
-			d.fail(d.node, "%w, so its targets stay down: give this step a time, and no end", ErrBeyondCrashStop)
-		case endsEarly:
-			d.remark("its targets stay down, because the store promises only crash-stop")
-		}
-	}
 }

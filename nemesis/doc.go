@@ -3,16 +3,18 @@
 // A [Schedule] is a list of steps. A [Step] says which [Fault] to inject, when, and for how long. It may also
 // state an [Expectation] about the cluster.
 //
-// [ReadSchedule] reads a schedule from YAML. A schedule can also be generated from a seed, by the [Plan]
-// function or by a named [Mix]. A generated schedule is called a plan. Some mixes include scenes. A scene is
-// a short sequence of faults that are triggered by protocol events, such as killing a leader when it has
-// uncommitted entries.
+// [WriteSchedule] stores a schedule as YAML, and [ReadSchedule] reads that exact form. [Plan] generates a schedule
+// of single faults from a seed; a generated schedule is called a plan. Two packages build on this one:
+//
+//   - [senkei/nemesis/schedulefile] reads handwritten schedules, which may use heal steps and other tools' words.
+//   - [senkei/nemesis/scenes] plans scenes, such as killing a leader that has uncommitted entries, and holds the named
+//     mixes of faults and scenes.
 //
 // A fault goes through these stages:
 //
 //  1. Bind resolves symbolic Targets, such as "the leader", to node names. The fault is then "bound". Bind
 //     rejects a fault that no store is expected to survive (see budget.go).
-//  2. Inject applies the fault to the cluster. From then on the fault is "in force".
+//  2. Inject applies the fault to the cluster. From then on the fault is active, or "in force".
 //  3. Heal undoes the fault.
 //
 // [Confirm] checks independently that an injection or a healing took effect. Faults act on the cluster
@@ -21,9 +23,6 @@
 // Planning and binding are pure. The package reads no clock and starts nothing: the harness decides when a
 // step is due.
 //
-// The files fault_*.go define the kinds of fault, plan*.go generate schedules, scene_*.go define the scenes, and
-// draft*.go read handwritten schedules.
-//
-// To add a kind of fault, implement [Fault] in a new file, call [Describe] there, and add the result to
-// [Kinds].
+// The files fault_*.go define the kinds of fault. To add one, implement [Fault] in a new file, call [Describe] there,
+// and add the result to [Kinds].
 package nemesis

@@ -9,6 +9,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+
+	"senkei/internal/base/textfmt"
 )
 
 // Event is a trigger that a step waits for before it begins. It has one of these forms:
@@ -85,7 +87,7 @@ func (e Event) Pause() (time.Duration, bool) {
 
 func (e Event) check() error {
 	if d, timed := e.Pause(); timed {
-		return checkTime("after", d)
+		return CheckTime("after", d)
 	}
 	if e.HasTrigger() {
 		if err := e.checkTrigger(); err != nil {
@@ -96,7 +98,7 @@ func (e Event) check() error {
 	if !slices.Contains(events, e) && e.Step() == 0 {
 		return fmt.Errorf("after: unknown word %.40q; choose one of %s, a time such as 200ms, "+
 			"{log: TEXT}, {function: NAME}, or an event of an earlier step, such as step 1 holds (or begins, expires, ends, is over)",
-			e, joinNames(startEvents))
+			e, textfmt.JoinCommas(startEvents))
 	}
 	return nil
 }
@@ -108,7 +110,8 @@ type Events []Event
 // eventsMax bounds how many events one step awaits.
 const eventsMax = 20
 
-func (all Events) check() error {
+// Check returns an error unless a step can begin after these events.
+func (all Events) Check() error {
 	if len(all) == 0 || len(all) > eventsMax {
 		return fmt.Errorf("after: %d events are not 1 to %d", len(all), eventsMax)
 	}
@@ -123,15 +126,15 @@ func (all Events) check() error {
 	return nil
 }
 
-// checkEnding is like check, for the events that end a fault.
-func (all Events) checkEnding() error {
+// CheckEnding is like check, for the events that end a fault.
+func (all Events) CheckEnding() error {
 	if len(all) > eventsMax {
 		return fmt.Errorf("ends-after: %d events are more than %d", len(all), eventsMax)
 	}
 	for _, e := range all {
 		if e.HasTrigger() || e.check() != nil {
 			return fmt.Errorf("ends-after: %.40q cannot end a fault; choose one of %s, a time such as 200ms, "+
-				"or an event of another step, such as step 2 holds", e, joinNames(events))
+				"or an event of another step, such as step 2 holds", e, textfmt.JoinCommas(events))
 		}
 	}
 	return nil
@@ -176,5 +179,5 @@ func readEvent(n ast.Node) (e Event, err error) {
 	if err := yaml.NodeToValue(n, &fields); err != nil {
 		return "", err
 	}
-	return readTriggerEvent(fields)
+	return ReadTriggerEvent(fields)
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+
+	"senkei/internal/base/textfmt"
 )
 
 // Expectation is a condition that the cluster must meet during a step, in addition to producing a correct history. It
@@ -57,7 +59,8 @@ var observables = []observableSpec{
 		"counted from when a majority of healthy nodes is connected: at the beginning of the fault or at its end"},
 }
 
-func (e Expectation) check() error {
+// Check returns an error unless e names an observable, and a value that suits it.
+func (e Expectation) Check() error {
 	for _, o := range observables {
 		switch {
 		case o.Observable != e.Of:
@@ -65,7 +68,7 @@ func (e Expectation) check() error {
 			_, err := readTime(string(e.Of), e.Is)
 			return err
 		case !slices.Contains(o.Is, e.Is):
-			return fmt.Errorf("%s: unknown word %.40q; choose one of %s", e.Of, e.Is, joinNames(o.Is))
+			return fmt.Errorf("%s: unknown word %.40q; choose one of %s", e.Of, e.Is, textfmt.JoinCommas(o.Is))
 		default:
 			return nil
 		}
@@ -74,7 +77,7 @@ func (e Expectation) check() error {
 	for _, o := range observables {
 		known = append(known, o.Observable)
 	}
-	return fmt.Errorf("expect: unknown word %.40q; choose one of %s", e.Of, joinNames(known))
+	return fmt.Errorf("expect: unknown word %.40q; choose one of %s", e.Of, textfmt.JoinCommas(known))
 }
 
 // Within returns the time limit of an expectation such as "recovers-within: 5s". It returns 0 if the expected
@@ -89,8 +92,8 @@ func (e Expectation) Within() time.Duration {
 // recovers-within: 5s}. The list keeps the order of that mapping.
 type Expectations []Expectation
 
-// expectMajority returns the expectations of a step that tests the promise that a majority serves within the given time.
-func expectMajority(within time.Duration) Expectations {
+// ExpectMajority returns the expectations of a step that tests the promise that a majority serves within the given time.
+func ExpectMajority(within time.Duration) Expectations {
 	return Expectations{{Of: ExpectRecovery, Is: within.String(), Promised: true}}
 }
 
@@ -118,7 +121,7 @@ func (all *Expectations) UnmarshalYAML(n ast.Node) error {
 	}
 	for _, item := range mapping {
 		e := Expectation{Of: Observable(fmt.Sprint(item.Key)), Is: fmt.Sprint(item.Value)}
-		if err := e.check(); err != nil {
+		if err := e.Check(); err != nil {
 			return err
 		}
 		*all = append(*all, e)

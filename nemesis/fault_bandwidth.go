@@ -51,7 +51,7 @@ func (Bandwidth) Needs() []cluster.Capability {
 //
 // A link is healed if it beats the limit. The burst may be too slow for that even on a healthy link, so it is enough
 // if the link is about as fast as it was before the fault.
-func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	test, rateMax := bandwidthTest(f.Kbps), f.Kbps+f.Kbps/5
 
 	// Jitter may shorten the burst at the limit, and so raise its rate.
@@ -62,7 +62,7 @@ func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (s
 
 	return probeLinks(ctx, c, f.boundLinks, test, func(r cluster.LinkResult) bool {
 		if r.Heard < 2 { // too few for a rate
-			return want == InForce && crowdsOutProbes(f.Kbps)
+			return want == Active && crowdsOutProbes(f.Kbps)
 		}
 
 		limited := r.Rate > 0 && r.Rate <= rateMax // Rate is 0 if all packets arrived at once

@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Clients is a fault that cuts the clients off from the target nodes. The links between nodes stay intact.
@@ -25,7 +26,7 @@ var clientsKind = Describe[Clients](Kind{
 	Parameters: []Parameter{
 		TargetsParameter(AnySpec...),
 		{"direction", "drop only the targets' responses (out) or requests (in); default both",
-			joinNames(directions)},
+			textfmt.JoinCommas(Directions)},
 	},
 	Draw: func(d *Draws) Fault {
 		return Clients{d.Targets(), []Direction{"", Out, In}[d.Rand.IntN(3)]}
@@ -72,7 +73,7 @@ func (f Clients) set(ctx context.Context, c cluster.Cluster, what string, lost c
 }
 
 // Probe checks whether the targets answer a client.
-func (f Clients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Clients) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	network, err := cluster.As[cluster.ClientNetwork](c)
 	if err != nil {
 		return "", err
@@ -80,7 +81,7 @@ func (f Clients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	return probeAll(f.Targets.Names, strings.ReplaceAll(f.String(), "clients ", ""),
 		func(n history.NodeID) (string, bool, error) {
 			if network.Answers(ctx, n) != nil {
-				return fmt.Sprintf("%s does not answer", n), want == InForce, nil
+				return fmt.Sprintf("%s does not answer", n), want == Active, nil
 			}
 			return fmt.Sprintf("%s answers", n), want == Healed, nil
 		})
@@ -92,7 +93,7 @@ func (f Clients) beside(others []Fault) Fault {
 	for _, other := range others {
 		held = append(held, other.Damage().Nodes...)
 	}
-	return partlyHiddenClients{Clients: f, visible: otherNodes(f.Targets.Names, held)}
+	return partlyHiddenClients{Clients: f, visible: OtherNodes(f.Targets.Names, held)}
 }
 
 // partlyHiddenClients is a Clients fault of which some targets may be silent for another reason.
@@ -101,7 +102,7 @@ type partlyHiddenClients struct {
 	visible []history.NodeID // the other targets
 }
 
-func (f partlyHiddenClients) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f partlyHiddenClients) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if len(f.visible) == 0 {
 		return hiddenByOthers, nil
 	}
@@ -112,7 +113,7 @@ func (f partlyHiddenClients) Probe(ctx context.Context, c cluster.Cluster, want 
 func (f Clients) Damage() Damage { return Damage{Unasked: f.Targets.Names} }
 
 func (f Clients) Check() error {
-	if f.Direction != "" && !slices.Contains(directions, f.Direction) {
+	if f.Direction != "" && !slices.Contains(Directions, f.Direction) {
 		return fmt.Errorf("direction %.40q is neither out nor in", f.Direction)
 	}
 	return f.Targets.Check()

@@ -29,9 +29,9 @@ type Clock struct {
 
 // The highest clock rate, in percent, and the range of strobe periods that a schedule may ask for.
 const (
-	rateMax   = 1000
-	strobeMin = time.Millisecond
-	strobeMax = time.Minute
+	ClockRateMax = 1000
+	strobeMin    = time.Millisecond
+	strobeMax    = time.Minute
 )
 
 var clockKind = Describe[Clock](Kind{
@@ -144,7 +144,7 @@ func readClocks(ctx context.Context, c cluster.Cluster, nodes []history.NodeID) 
 // Probe reads the targets' clocks to see whether the fault is in force. If the fault changes the clocks' speed
 // (f.Rate), Probe checks that speed. If the fault makes the clocks jump back and forth (f.Strobe), Probe checks
 // for those jumps. It does not check a one-time jump, which [Clock.Inject] has already verified.
-func (f Clock) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Clock) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	reader, err := cluster.As[cluster.ClockReader](c)
 	if err != nil {
 		return "", err
@@ -205,10 +205,10 @@ func (f Clock) Check() error {
 		return errors.New("clock takes either a jump, such as 500ms or -2s, or a rate in percent, such as 80")
 	case f.Strobe != 0 && !validStrobe:
 		return fmt.Errorf("strobe takes a jump, and a time from %s to %s", strobeMin, strobeMax)
-	case f.Jump > Duration(timeMax) || f.Jump < -Duration(timeMax):
-		return fmt.Errorf("jump: %s is not between -%s and %s", f.Jump, timeMax, timeMax)
-	case f.Rate < 0 || f.Rate > rateMax || f.Rate == 100:
-		return fmt.Errorf("rate: %d is not a percentage from 1 to %d other than 100, the true speed", f.Rate, rateMax)
+	case f.Jump > Duration(TimeMax) || f.Jump < -Duration(TimeMax):
+		return fmt.Errorf("jump: %s is not between -%s and %s", f.Jump, TimeMax, TimeMax)
+	case f.Rate < 0 || f.Rate > ClockRateMax || f.Rate == 100:
+		return fmt.Errorf("rate: %d is not a percentage from 1 to %d other than 100, the true speed", f.Rate, ClockRateMax)
 	}
 	return f.Targets.Check()
 }

@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Crash kills its targets, or cuts their power, just before or after one of their disk calls. Healing starts them
@@ -33,9 +34,10 @@ const (
 	crashDownMax = Duration(8 * time.Second)
 )
 
+// The valid values of the fields When and Call of a [Crash].
 var (
-	crashSides = []string{"before", "after"}
-	diskCalls  = []cluster.DiskCall{
+	CrashSides = []string{"before", "after"}
+	DiskCalls  = []cluster.DiskCall{
 		cluster.CallCreate, cluster.CallWrite, cluster.CallSync, cluster.CallTruncate, cluster.CallRename,
 		cluster.CallRemove,
 	}
@@ -47,8 +49,8 @@ var crashKind = Describe[Crash](Kind{
 	More:    []string{"{at: 3s, for: 1s, fault: crash, targets: one, down: 100ms, power: true}"},
 	Parameters: []Parameter{
 		TargetsParameter(AnySpec...),
-		{"when", "whether the crash comes before the call (the default) or after it", joinNames(crashSides)},
-		{"call", "the kind of call; default any", joinNames(diskCalls)},
+		{"when", "whether the crash comes before the call (the default) or after it", textfmt.JoinCommas(CrashSides)},
+		{"call", "the kind of call; default any", textfmt.JoinCommas(DiskCalls)},
 		{"files", "the names of the files", "a pattern such as '*.wal', with * and ? as wildcards; default all files"},
 		{"count", "which of the matching calls; default the next", fmt.Sprint("1 to ", crashCountMax)},
 		{"power", "also lose what is not synced", "true or false"},
@@ -59,7 +61,7 @@ var crashKind = Describe[Crash](Kind{
 	},
 	Draw: func(d *Draws) Fault {
 		return Crash{
-			Targets: d.Targets(), When: crashSides[d.Rand.IntN(2)], Count: 1 + d.Rand.IntN(10),
+			Targets: d.Targets(), When: CrashSides[d.Rand.IntN(2)], Count: 1 + d.Rand.IntN(10),
 			Power: d.Rand.IntN(2) == 0,
 		}
 	},
@@ -71,7 +73,7 @@ func (Crash) Kind() string { return "crash" }
 // String returns for instance "kill n2 after the next rename of *.new", or once the fault has happened, "kill n2: n2
 // crashed after renaming snapshot.new and before writing log".
 func (f Crash) String() string {
-	text := f.halt().String()
+	text := f.Halt().String()
 	if f.Point != "" {
 		return text + ": " + f.Point
 	}
@@ -91,8 +93,8 @@ func (f Crash) String() string {
 	return text
 }
 
-// halt returns the fault that stops the targets in the same way, but at once.
-func (f Crash) halt() Fault {
+// Halt returns the fault that stops the targets in the same way, but at once.
+func (f Crash) Halt() Fault {
 	switch {
 	case f.Power:
 		return Power{f.Targets}
@@ -145,7 +147,7 @@ func (f Crash) Heal(ctx context.Context, c cluster.Cluster) error {
 }
 
 // Probe checks that the targets are stopped or running, and that a power cut lost only unsynced data.
-func (f Crash) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Crash) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if f.Power {
 		return Power{f.Targets}.Probe(ctx, c, want)
 	}
@@ -165,6 +167,6 @@ func (f Crash) Check() error {
 	case f.Down < 0 || f.Down > crashDownMax:
 		return fmt.Errorf("down: %s is not between 0s and %s", f.Down, crashDownMax)
 	}
-	return cmp.Or(checkOneOf("when", f.When, crashSides), checkOneOf("call", f.Call, diskCalls),
+	return cmp.Or(checkOneOf("when", f.When, CrashSides), checkOneOf("call", f.Call, DiskCalls),
 		checkFilePattern(f.Files), f.Targets.Check())
 }

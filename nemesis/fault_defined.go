@@ -126,23 +126,23 @@ func (d Definition) fault(t Targets) Fault {
 	return Defined{t, d}
 }
 
-// definitionOf returns the Definition that f comes from, if any. It sees through a fault that wraps another, as those of
+// DefinitionOf returns the Definition that f comes from, if any. It sees through a fault that wraps another, as those of
 // a replay do.
-func definitionOf(f Fault) (Definition, bool) {
+func DefinitionOf(f Fault) (Definition, bool) {
 	switch f := f.(type) {
 	case Defined:
 		return f.definition, true
 	case Maintenance:
 		return f.definition, true
 	case interface{ Unwrap() Fault }:
-		return definitionOf(f.Unwrap())
+		return DefinitionOf(f.Unwrap())
 	}
 	return Definition{}, false
 }
 
-// isDefined reports whether the kind comes from a Definition.
-func (k Kind) isDefined() bool {
-	_, ok := definitionOf(k.zero)
+// IsDefined reports whether the kind comes from a Definition.
+func (k Kind) IsDefined() bool {
+	_, ok := DefinitionOf(k.zero)
 	return ok
 }
 
@@ -150,7 +150,7 @@ func (k Kind) isDefined() bool {
 func (s Schedule) Definitions() []Definition {
 	var all []Definition
 	for _, step := range s {
-		if d, ok := definitionOf(step.Fault); ok && !slices.Contains(all, d) {
+		if d, ok := DefinitionOf(step.Fault); ok && !slices.Contains(all, d) {
 			all = append(all, d)
 		}
 	}
@@ -189,7 +189,7 @@ func (f Defined) Heal(ctx context.Context, c cluster.Cluster) error {
 // Probe checks whether the fault is in force on each target, by running the command that the user supplied for
 // that purpose. It returns a description of the results. The command is optional: if there is none, Probe
 // returns "" and no error.
-func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if !f.definition.Confirmed {
 		return "", nil
 	}
@@ -199,7 +199,7 @@ func (f Defined) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (str
 	}
 	return probeAll(f.Targets.Names, want.choose("in force", "healed"), func(n history.NodeID) (string, bool, error) {
 		inForce, err := commander.ConfirmDefined(ctx, f.Kind(), n, bool(want))
-		saw := fmt.Sprintf("confirm finds it %s on %s", Wanted(inForce).choose("in force", "not in force"), n)
+		saw := fmt.Sprintf("confirm finds it %s on %s", FaultState(inForce).choose("in force", "not in force"), n)
 		return saw, inForce == bool(want), err
 	})
 }

@@ -1,10 +1,8 @@
 package nemesis
 
 import (
-	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -44,14 +42,4 @@ func TestOnlyTheEffectMakesAnOutageTotal(t *testing.T) {
 	} {
 		require.Equal(t, want, Defined{Targets{Names: []history.NodeID{"n1"}}, d}.Damage().Whole, d.Name)
 	}
-}
-
-func TestScenesDoNotMixBuiltInAndDefinedFaults(t *testing.T) {
-	mix, err := FindMix("adaptive")
-	require.NoError(t, err)
-	s, err := mix.Plan(rand.New(rand.NewPCG(1, 1)), Profile{
-		Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: Kinds().With(Definition{Name: "kill"}), Duration: time.Hour,
-	})
-	require.NoError(t, err)
-	require.NotContains(t, s.Kinds(), "kill")
 }

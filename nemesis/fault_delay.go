@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/textfmt"
 )
 
 // Delay is a fault that adds latency to links. Each packet is held back for Delay ± Jitter. If Jitter exceeds
@@ -46,7 +47,7 @@ var delayKind = describeRouted[Delay](Kind{
 func distributionParameter() Parameter {
 	return Parameter{
 		"distribution", "the distribution of the jitter; default uniform",
-		joinNames(cluster.Distributions),
+		textfmt.JoinCommas(cluster.Distributions),
 	}
 }
 
@@ -103,7 +104,7 @@ func outlastsProbes(t cluster.Traffic) bool { return t.Delay+t.Jitter > measurab
 
 // Probe measures the links' latency, and compares it with the delays that the fault adds. This works only if the
 // links' normal latency is lower. Otherwise a healed link still looks delayed.
-func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	t := f.traffic()
 	least := t.Delay + t.Jitter/100
 	test := cluster.LinkTest{Packets: 9, Wait: t.Delay + t.Jitter + probeWait}
@@ -116,7 +117,7 @@ func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 		return f.probeLatency(ctx, c, test, Healed, max(least, latencyNoise))
 	}
 
-	saw, err := f.probeLatency(ctx, c, test, InForce, least)
+	saw, err := f.probeLatency(ctx, c, test, Active, least)
 	if t.Jitter == 0 || !errors.Is(err, ErrProbeMismatch) {
 		return saw, err
 	}
@@ -124,17 +125,17 @@ func (f Delay) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 	// A link keeps each random delay for a while (see [cluster.Lateness]), so all packets may have met one that was
 	// close to the minimum. Spread them over several. The threshold is lower, because of Pareto's many short delays.
 	test.Over = min(time.Duration(test.Packets)*t.Jitter, probeSpreadMax)
-	return f.probeLatency(ctx, c, test, InForce, t.Delay+min(t.Jitter/500, delayMin))
+	return f.probeLatency(ctx, c, test, Active, t.Delay+min(t.Jitter/500, delayMin))
 }
 
 // probeLatency takes a link for delayed if its median latency reaches the threshold, or if the delay explains its
 // silence.
 func (f Delay) probeLatency(
-	ctx context.Context, c cluster.Cluster, test cluster.LinkTest, want Wanted, threshold time.Duration,
+	ctx context.Context, c cluster.Cluster, test cluster.LinkTest, want FaultState, threshold time.Duration,
 ) (string, error) {
 	matches := func(r cluster.LinkResult) bool {
 		if r.Heard == 0 {
-			return want == InForce && outlastsProbes(f.traffic())
+			return want == Active && outlastsProbes(f.traffic())
 		}
 		isDelayed := r.Delay >= threshold
 		return isDelayed == bool(want)

@@ -56,11 +56,11 @@ func TestJitterAboveTheDelayIsConfirmed(t *testing.T) {
 	f := delayOnFourLinks(75*time.Millisecond, 100*time.Millisecond)
 	for _, f.Distribution = range cluster.Distributions {
 		for seed := range uint64(100) {
-			_, err := Confirm(t.Context(), delayedLinks{traffic: f.traffic(), seed: seed}, f, InForce)
+			_, err := Confirm(t.Context(), delayedLinks{traffic: f.traffic(), seed: seed}, f, Active)
 			require.NoError(t, err, "seed %d", seed)
 		}
 
-		_, err := Confirm(t.Context(), delayedLinks{latency: 100 * time.Microsecond}, f, InForce)
+		_, err := Confirm(t.Context(), delayedLinks{latency: 100 * time.Microsecond}, f, Active)
 		require.ErrorIs(t, err, ErrProbeMismatch)
 	}
 }
@@ -77,9 +77,9 @@ func TestAHealedLinkMayBeSlowerThanTheLeastDelay(t *testing.T) {
 }
 
 func TestSilenceConfirmsOnlyALongDelay(t *testing.T) {
-	silent := shapedNetwork{links: map[cluster.Link]cluster.Traffic{{}: {Delay: time.Hour}}}
-	healthy := shapedNetwork{}
-	isSeen := func(c cluster.Cluster, f Fault, want Wanted) bool {
+	silent := ShapedNetwork{Links: map[cluster.Link]cluster.Traffic{{}: {Delay: time.Hour}}}
+	healthy := ShapedNetwork{}
+	isSeen := func(c cluster.Cluster, f Fault, want FaultState) bool {
 		_, err := Confirm(t.Context(), c, f, want)
 		return err == nil
 	}
@@ -88,18 +88,18 @@ func TestSilenceConfirmsOnlyALongDelay(t *testing.T) {
 	for _, f := range []Fault{
 		long, delayOnFourLinks(delayMin, delayMax), Traffic{Route: long.Route, Delay: long.Delay, Duplicate: 10},
 	} {
-		require.True(t, isSeen(silent, f, InForce), "%s", f)
+		require.True(t, isSeen(silent, f, Active), "%s", f)
 		require.False(t, isSeen(silent, f, Healed), "%s", f)
-		require.False(t, isSeen(healthy, f, InForce), "%s", f)
+		require.False(t, isSeen(healthy, f, Active), "%s", f)
 		require.True(t, isSeen(healthy, f, Healed), "%s", f)
 	}
-	require.False(t, isSeen(silent, delayOnFourLinks(measurableDelayMax, 0), InForce))
+	require.False(t, isSeen(silent, delayOnFourLinks(measurableDelayMax, 0), Active))
 }
 
 func TestJitterBelowTheDelayIsConfirmed(t *testing.T) {
 	f := delayOnFourLinks(100*time.Millisecond, 50*time.Millisecond)
 	for seed := range uint64(500) {
-		_, err := Confirm(t.Context(), delayedLinks{traffic: f.traffic(), seed: seed}, f, InForce)
+		_, err := Confirm(t.Context(), delayedLinks{traffic: f.traffic(), seed: seed}, f, Active)
 		require.NoError(t, err, "seed %d", seed)
 	}
 }

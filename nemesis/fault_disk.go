@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Disk is a fault that makes its targets' disks misbehave, for example by being slow or full. The Trouble
@@ -19,8 +20,8 @@ import (
 type Disk struct {
 	// The nodes whose disks are affected. They must be a minority if the fault loses data, that is, if
 	// Trouble is cluster.DiskRotten, DiskEmpty or DiskOld.
-	Targets Targets             `yaml:"targets" json:"targets"`
-	Trouble cluster.DiskTrouble `yaml:"trouble" json:"trouble"`
+	Targets Targets               `yaml:"targets" json:"targets"`
+	Trouble cluster.DiskFaultKind `yaml:"trouble" json:"trouble"`
 	// Files restricts the fault to files whose names match this pattern; see cluster.DiskFault.
 	Files string `yaml:"files,omitempty" json:"files,omitempty"`
 	// Delay and Percent set the fault's strength; see cluster.DiskFault.
@@ -32,8 +33,8 @@ type Disk struct {
 
 const diskDelayMax = Duration(time.Minute)
 
-// diskModes lists the valid values of Disk.Trouble.
-var diskModes = []cluster.DiskTrouble{
+// DiskFaultKinds lists the valid values of Disk.Trouble.
+var DiskFaultKinds = []cluster.DiskFaultKind{
 	cluster.DiskSlow, cluster.DiskStalled, cluster.DiskFailing, cluster.DiskFull, cluster.DiskRotten,
 	cluster.DiskUnsyncable, cluster.DiskEmpty, cluster.DiskOld,
 }
@@ -53,7 +54,7 @@ var diskKind = Describe[Disk](Kind{
 	},
 	Parameters: []Parameter{
 		TargetsParameter(AnySpec...),
-		{"trouble", "what is wrong with the disks; rotten, empty and old ones are a minority", joinNames(diskModes)},
+		{"trouble", "what is wrong with the disks; rotten, empty and old ones are a minority", textfmt.JoinCommas(DiskFaultKinds)},
 		{"files", "the names of the affected files",
 			"a pattern such as '*.log', with * and ? as wildcards; default all files"},
 		{"delay", "how much longer each sync of a slow disk takes", "up to " + diskDelayMax.String()},
@@ -67,9 +68,9 @@ var diskKind = Describe[Disk](Kind{
 // drawDisk returns a random disk fault. Successive calls take turns making the disk slow, stalled, failing,
 // full or corrupted.
 func drawDisk(d *Draws) Fault {
-	possible := []cluster.DiskTrouble{cluster.DiskSlow, cluster.DiskStalled, cluster.DiskFailing, cluster.DiskFull}
+	possible := []cluster.DiskFaultKind{cluster.DiskSlow, cluster.DiskStalled, cluster.DiskFailing, cluster.DiskFull}
 	// Corruption destroys a node's data, so use it only if the cluster is large enough to survive that.
-	if maxMinority(d.Nodes) != 0 {
+	if MaxMinority(d.Nodes) != 0 {
 		possible = append(possible, cluster.DiskRotten)
 	}
 	f := Disk{Trouble: possible[d.Turn("trouble", len(possible))]}
@@ -163,7 +164,7 @@ const slowSync = 25 * time.Millisecond
 
 // Probe checks whether the fault is in force on each target's disk. For most modes, it writes and syncs a
 // test file. For the modes that corrupt or swap a disk, it looks for the wrong bytes or the substitute disk.
-func (f Disk) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Disk) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return probeDisks(ctx, c, f.Targets.Names,
 		func(disks cluster.DiskTester, n history.NodeID) (saw string, in bool, err error) {
 			if f.losesData() {
@@ -196,12 +197,12 @@ func (f Disk) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string
 
 // testDisk makes a test write. If only some calls should fail, it repeats the write until one does.
 func (f Disk) testDisk(
-	ctx context.Context, disks cluster.DiskTester, n history.NodeID, want Wanted,
+	ctx context.Context, disks cluster.DiskTester, n history.NodeID, want FaultState,
 ) (cluster.DiskTest, error) {
 	const expectedFailures = 15 // so that none occurs less than once in a million probes
 	for tries := 1; ; tries++ {
 		is, err := disks.TestDisk(ctx, n, f.Files)
-		mayRetry := want == InForce && f.Percent > 0 && tries*f.Percent < 100*expectedFailures
+		mayRetry := want == Active && f.Percent > 0 && tries*f.Percent < 100*expectedFailures
 		if !mayRetry || err != nil || is.Hangs || f.isDetectedBy(is) {
 			return is, err
 		}
@@ -246,8 +247,8 @@ func (f Disk) Check() error {
 	}
 	failsCalls := f.Trouble == cluster.DiskFailing || f.Trouble == cluster.DiskUnsyncable
 	switch {
-	case !slices.Contains(diskModes, f.Trouble):
-		return fmt.Errorf("trouble %.40q is unknown; choose one of %s", f.Trouble, joinNames(diskModes))
+	case !slices.Contains(DiskFaultKinds, f.Trouble):
+		return fmt.Errorf("trouble %.40q is unknown; choose one of %s", f.Trouble, textfmt.JoinCommas(DiskFaultKinds))
 	case f.Delay != 0 && f.Trouble != cluster.DiskSlow:
 		return fmt.Errorf("only a slow disk has a delay: write `fault: slow-disk`, or omit it to keep the disk %s", f.Trouble)
 	case f.Delay < 0 || f.Delay > diskDelayMax:

@@ -49,7 +49,7 @@ func (Flap) Needs() []cluster.Capability {
 }
 
 // Probe sends packets over one full cycle of the link going down and up.
-func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	t := cluster.LinkTest{Packets: 40, Over: 2 * time.Duration(f.Period), Wait: time.Duration(f.Period) + probeWait}
 	return probeLinks(ctx, c, f.boundLinks, t, func(r cluster.LinkResult) bool {
 		return r.Heard > 0 && (r.Heard < r.Sent) == bool(want)

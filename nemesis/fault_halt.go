@@ -136,8 +136,8 @@ func (f Halt[H]) Bind(v View) (Fault, error) {
 // bindForCrash is like [Targets.Bind], but accepts a node with a crashable disk if t leaves no choice about that node. It
 // never draws one: a schedule that stalls a follower and kills a follower means two nodes.
 func (t Targets) bindForCrash(v View) (Targets, error) {
-	spec, _ := t.Spec.cutRole()
-	_, repeatsStep := spec.referencedStep()
+	spec, _ := t.Spec.CutRole()
+	_, repeatsStep := spec.ReferencedStep()
 
 	var denoted []history.NodeID
 	switch {
@@ -150,7 +150,7 @@ func (t Targets) bindForCrash(v View) (Targets, error) {
 	v.Held = slices.Clone(v.Held)
 	for i, d := range v.Held {
 		if d.isCrashable {
-			v.Held[i].Nodes = otherNodes(d.Nodes, denoted)
+			v.Held[i].Nodes = OtherNodes(d.Nodes, denoted)
 		}
 	}
 	return t.Bind(v)
@@ -171,9 +171,9 @@ func (f Halt[H]) Heal(ctx context.Context, c cluster.Cluster) error {
 }
 
 // Probe checks that the targets' processes are stopped or running, as want requires.
-func (f Halt[H]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Halt[H]) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	motion := cluster.Running
-	if want == InForce {
+	if want == Active {
 		motion = f.facts().motion
 	}
 	saw, err := probeProcesses(ctx, c, motion, f.Targets.Names)

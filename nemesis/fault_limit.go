@@ -24,9 +24,9 @@ type Memory struct {
 // The limits that a schedule may ask for, in percent of a processor and in MiB. memoryMin is the smallest limit that
 // Docker accepts. memoryMax is just below 1 TiB, which the Docker runtime uses to mean no limit.
 const (
-	cpuMax    = 90
-	memoryMin = 6
-	memoryMax = 1_000_000
+	CPUPercentMax = 90
+	memoryMin     = 6
+	memoryMax     = 1_000_000
 )
 
 var cpuKind = Describe[CPU](Kind{
@@ -108,7 +108,7 @@ func applyLimits(ctx context.Context, c cluster.Cluster, what string, l cluster.
 }
 
 // Probe asks the operating system how much of a processor each target may use.
-func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
 		// The reported CPU limit may be a rough measurement rather than the configured value, so allow a
 		// margin.
@@ -125,10 +125,10 @@ func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string,
 }
 
 // Probe asks the operating system for the targets' memory limit, and whether they are alive.
-func (f Memory) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Memory) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
 		if state.Motion == cluster.Stopped {
-			return "was killed", want == InForce
+			return "was killed", want == Active
 		}
 		limited := state.Limits.Memory == f.MiB
 		return fmt.Sprintf("is %s with a limit of %d MiB", state.Motion, state.Limits.Memory), limited == bool(want)
@@ -140,8 +140,8 @@ func (f CPU) Damage() Damage { return Damage{Nodes: f.Targets.Names} }
 func (f Memory) Damage() Damage { return Damage{Nodes: f.Targets.Names} }
 
 func (f CPU) Check() error {
-	if f.Percent < 1 || f.Percent > cpuMax {
-		return fmt.Errorf("percent: %d is not a share of a processor from 1 to %d", f.Percent, cpuMax)
+	if f.Percent < 1 || f.Percent > CPUPercentMax {
+		return fmt.Errorf("percent: %d is not a share of a processor from 1 to %d", f.Percent, CPUPercentMax)
 	}
 	return f.Targets.Check()
 }

@@ -22,10 +22,10 @@ func (c frozenCluster) Inspect(context.Context, history.NodeID) (cluster.Conditi
 
 func TestAThrottledNodeNeedNotBeSeenRunning(t *testing.T) {
 	f := CPU{Targets{Names: nodes(1)}, 1}
-	_, err := f.Probe(t.Context(), frozenCluster{limits: cluster.Limits{CPU: 1}}, InForce)
+	_, err := f.Probe(t.Context(), frozenCluster{limits: cluster.Limits{CPU: 1}}, Active)
 	require.NoError(t, err)
 
-	for _, want := range []Wanted{InForce, Healed} {
+	for _, want := range []FaultState{Active, Healed} {
 		_, err = f.Probe(t.Context(), frozenCluster{}, want)
 		require.ErrorIs(t, err, ErrProbeMismatch)
 	}

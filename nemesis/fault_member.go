@@ -49,7 +49,7 @@ func (f Member) Heal(ctx context.Context, c cluster.Cluster) error {
 }
 
 // Probe asks the leader whether the targets are voters.
-func (f Member) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Member) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return probeVoters(ctx, c, f.Targets.Names, !bool(want))
 }
 

@@ -117,7 +117,7 @@ func (f Share[E]) Needs() []cluster.Capability {
 }
 
 // Probe sends test packets and counts the affected ones.
-func (f Share[E]) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Share[E]) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	// The fault hits packets at random, so it could spare all the test packets. Send enough of them that the
 	// chance of this is about one in a million.
 	t := cluster.LinkTest{Packets: min(4000, 1400/f.Percent+10), Wait: probeWait}

@@ -11,6 +11,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Shape selects which links a Partition cuts.
@@ -35,12 +36,12 @@ const (
 )
 
 // plannedShapes lists the shapes that occur in generated schedules. Ring must stay last, because
-// drawPartition leaves out the last shape for clusters of fewer than three nodes.
+// DrawPartition leaves out the last shape for clusters of fewer than three nodes.
 var plannedShapes = []Shape{Halves, Isolate, OneWay, Ring}
 
-// shapes lists every way in which a Partition can split the network, including those that occur only in
+// Shapes lists every way in which a Partition can split the network, including those that occur only in
 // handwritten schedules or in scenes.
-var shapes = append(slices.Clone(plannedShapes), Bridge, Listed)
+var Shapes = append(slices.Clone(plannedShapes), Bridge, Listed)
 
 // Direction is the direction of the affected traffic, from the targets' point of view.
 type Direction string
@@ -50,7 +51,8 @@ const (
 	In  Direction = "in"  // traffic to the targets
 )
 
-var directions = []Direction{Out, In}
+// Directions lists the valid values of a [Direction].
+var Directions = []Direction{Out, In}
 
 // Partition cuts links between nodes, either for all messages or only for some kinds of messages. Shape determines
 // which of the other fields apply.
@@ -91,10 +93,10 @@ var partitionKind = Describe[Partition](Kind{
 		"{at: 3s, for: 2s, fault: partition, shape: links, links: [n1>n2]}",
 	},
 	Parameters: []Parameter{
-		{"shape", "which links are cut; by default isolate if there are targets, else halves", joinNames(shapes)},
+		{"shape", "which links are cut; by default isolate if there are targets, else halves", textfmt.JoinCommas(Shapes)},
 		{"targets", "the nodes that isolate and one-way cut off, the bridge, or the ends of the links",
 			TargetsParameter(One, Minority, Majority, Leader).Range},
-		{"direction", "direction of a one-way cut: the targets are not heard, or hear nothing", joinNames(directions)},
+		{"direction", "direction of a one-way cut: the targets are not heard, or hear nothing", textfmt.JoinCommas(Directions)},
 		{"groups", "the groups of nodes that halves and bridge keep apart; default two random ones",
 			"two or more lists of nodes; a node in none keeps all its links"},
 		{"links", "the links to cut, for the shape links, or for ring instead of random ones",
@@ -105,11 +107,11 @@ var partitionKind = Describe[Partition](Kind{
 	},
 	NodesMin: 2,
 	TooFew:   "a single node cannot be partitioned",
-	Draw:     drawPartition,
+	Draw:     DrawPartition,
 })
 
-// drawPartition draws a partition. Successive calls cycle through the shapes in plannedShapes.
-func drawPartition(d *Draws) Fault {
+// DrawPartition draws a partition. Successive calls cycle through the shapes in plannedShapes.
+func DrawPartition(d *Draws) Fault {
 	possible := plannedShapes
 	if d.Nodes < 3 {
 		possible = plannedShapes[:len(plannedShapes)-1]
@@ -123,7 +125,7 @@ func drawPartition(d *Draws) Fault {
 		f.Targets.Spec = Leader
 	}
 	if f.Shape == OneWay {
-		f.Direction = directions[d.Rand.IntN(2)]
+		f.Direction = Directions[d.Rand.IntN(2)]
 	}
 	return f
 }
@@ -167,10 +169,10 @@ func (f Partition) Bind(v View) (Fault, error) {
 }
 
 // Replaces reports whether the other fault ends once f is in force.
-func (f Partition) Replaces(other Fault) bool { return f.Replace && cutsWhole(other) }
+func (f Partition) Replaces(other Fault) bool { return f.Replace && CutsAllMessages(other) }
 
-// cutsWhole reports whether f is a partition that drops all messages.
-func cutsWhole(f Fault) bool {
+// CutsAllMessages reports whether f is a partition that drops all messages.
+func CutsAllMessages(f Fault) bool {
 	p, ok := f.(Partition)
 	return ok && len(p.Messages) == 0
 }
@@ -196,11 +198,11 @@ func (f Partition) bind(v View) (Partition, error) {
 			f.Targets = Targets{}
 		}
 	case Isolate, OneWay:
-		if _, same := f.Targets.Spec.referencedStep(); same || f.Targets.Spec == Trigger {
+		if _, same := f.Targets.Spec.ReferencedStep(); same || f.Targets.Spec == Trigger {
 			v.Held = nil // a stopped or paused node can still be partitioned
 		}
 		f.Targets, err = f.Targets.Bind(v)
-		f.rest = otherNodes(v.Nodes, f.Targets.Names)
+		f.rest = OtherNodes(v.Nodes, f.Targets.Names)
 	}
 	if err == nil && len(f.cutLinks()) == 0 {
 		err = errors.New("it would cut no link")
@@ -214,9 +216,9 @@ func (f Partition) cutLinks() []cluster.Link {
 	var links []Link
 	switch f.Shape {
 	case Halves, Bridge:
-		links = linksBetween(f.Groups...)
+		links = LinksBetween(f.Groups...)
 	case Isolate:
-		links = linksBetween(f.Targets.Names, f.rest)
+		links = LinksBetween(f.Targets.Names, f.rest)
 	case Ring, Listed:
 		links = slices.Clone(f.Links)
 	case OneWay:
@@ -224,7 +226,7 @@ func (f Partition) cutLinks() []cluster.Link {
 		if f.Direction == In {
 			from, to = to, from
 		}
-		links = linksFromTo(from, to)
+		links = LinksFromTo(from, to)
 	default:
 		panic(fmt.Sprintf("nemesis: partition shape %q", string(f.Shape)))
 	}
@@ -268,7 +270,7 @@ func (f Partition) Heal(ctx context.Context, c cluster.Cluster) error {
 
 // Probe checks whether the partition is in force, by sending test packets over its links. If the partition drops
 // only some kinds of message (f.Messages), Probe tests each kind separately.
-func (f Partition) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Partition) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	kinds := f.Messages
 	if len(kinds) == 0 {
 		kinds = []string{""}
@@ -290,22 +292,22 @@ func (f Partition) Damage() Damage { return Damage{Links: f.cutLinks(), Whole: l
 func (f Partition) String() string {
 	text := "partition: " + f.describe()
 	if len(f.Messages) > 0 {
-		text += " (only " + joinNames(f.Messages) + ")"
+		text += " (only " + textfmt.JoinCommas(f.Messages) + ")"
 	}
 	return text
 }
 
 func (f Partition) describe() string {
-	targets, rest := f.Targets.String(), joinNames(f.rest)
+	targets, rest := f.Targets.String(), textfmt.JoinCommas(f.rest)
 	switch {
 	case f.Shape == Bridge && len(f.Groups) == 2:
-		return fmt.Sprintf("%s cut off from %s, but for a bridge", joinNames(f.Groups[0]), joinNames(f.Groups[1]))
+		return fmt.Sprintf("%s cut off from %s, but for a bridge", textfmt.JoinCommas(f.Groups[0]), textfmt.JoinCommas(f.Groups[1]))
 	case f.Shape == Halves && len(f.Groups) == 2:
-		return fmt.Sprintf("%s cut off from %s", joinNames(f.Groups[0]), joinNames(f.Groups[1]))
+		return fmt.Sprintf("%s cut off from %s", textfmt.JoinCommas(f.Groups[0]), textfmt.JoinCommas(f.Groups[1]))
 	case f.Shape == Halves && len(f.Groups) > 2:
 		var groups []string
 		for _, g := range f.Groups {
-			groups = append(groups, joinNames(g))
+			groups = append(groups, textfmt.JoinCommas(g))
 		}
 		return strings.Join(groups, " | ") + " cut off from each other"
 	case f.Shape == Ring && len(f.Links) > 0:
@@ -335,8 +337,8 @@ func (f Partition) Check() error {
 	mayTarget := f.Shape == Bridge && len(f.Groups) == 0 || f.Shape == Listed && len(f.Links) == 0
 	targeted := f.Shape == Isolate || f.Shape == OneWay || mayTarget && !f.Targets.IsZero()
 	switch {
-	case !slices.Contains(shapes, f.Shape):
-		return fmt.Errorf("shape %q is unknown; choose one of %s", f.Shape, joinNames(shapes))
+	case !slices.Contains(Shapes, f.Shape):
+		return fmt.Errorf("shape %q is unknown; choose one of %s", f.Shape, textfmt.JoinCommas(Shapes))
 	case !targeted && !f.Targets.IsZero():
 		return fmt.Errorf("shape %s takes no targets", f.Shape)
 	case targeted && f.Targets.Spec == All:
@@ -360,7 +362,7 @@ func (f Partition) Check() error {
 	if targeted {
 		return f.Targets.Check()
 	}
-	return cmp.Or(checkGroups(f.Groups), checkLinks(f.Links))
+	return cmp.Or(CheckGroups(f.Groups), checkLinks(f.Links))
 }
 
 const messagesMax = 32
@@ -384,7 +386,8 @@ func checkMessages(kinds []string) error {
 	return nil
 }
 
-func checkGroups(groups [][]history.NodeID) error {
+// CheckGroups returns an error unless the groups can be the sides of a partition.
+func CheckGroups(groups [][]history.NodeID) error {
 	if len(groups) == 1 {
 		return errors.New("one group is not a partition; give two or more")
 	}
@@ -393,7 +396,7 @@ func checkGroups(groups [][]history.NodeID) error {
 			return errors.New("a group is empty")
 		}
 	}
-	return checkNames(slices.Concat(groups...))
+	return CheckNodeNames(slices.Concat(groups...))
 }
 
 func checkLinks(links []Link) error {
@@ -402,7 +405,7 @@ func checkLinks(links []Link) error {
 		if l.From == l.To {
 			return fmt.Errorf("a link leads from %q to itself", l.From)
 		}
-		if err := checkNames([]history.NodeID{l.From, l.To}); err != nil {
+		if err := CheckNodeNames([]history.NodeID{l.From, l.To}); err != nil {
 			return err
 		}
 		if seen[l] {

@@ -70,7 +70,7 @@ func bindRing(links []Link, v View) ([]Link, error) {
 			ends = append(ends, l.From, l.To)
 		}
 		links = slices.Clone(links)
-		sortLinks(links)
+		SortLinks(links)
 		return links, v.checkKnown(ends)
 	}
 	if len(v.Nodes) < 3 {
@@ -79,22 +79,22 @@ func bindRing(links []Link, v View) ([]Link, error) {
 	nodes := shuffledNodes(v)
 	reach := (len(nodes)/2 + 1) / 2 // neighbors that a node keeps on each side
 	if len(nodes) == 3 {
-		links = linksBetween(nodes[:1], nodes[2:])
+		links = LinksBetween(nodes[:1], nodes[2:])
 	}
 	for i, from := range nodes {
 		for distance := reach + 1; distance < len(nodes)-reach; distance++ {
 			links = append(links, Link{From: from, To: nodes[(i+distance)%len(nodes)]})
 		}
 	}
-	sortLinks(links)
+	SortLinks(links)
 	return links, nil
 }
 
 // bindLinksAmong returns the links from each target to each other target, sorted, and the targets' names.
 func bindLinksAmong(t Targets, v View) ([]Link, []history.NodeID, error) {
 	names, err := t.choose(v)
-	links := linksBetween(slices.Collect(slices.Chunk(names, 1))...)
-	sortLinks(links)
+	links := LinksBetween(slices.Collect(slices.Chunk(names, 1))...)
+	SortLinks(links)
 	return links, names, err
 }
 
@@ -104,8 +104,8 @@ func shuffledNodes(v View) []history.NodeID {
 	return nodes
 }
 
-// otherNodes returns the nodes that are not in targets, sorted.
-func otherNodes(nodes, targets []history.NodeID) []history.NodeID {
+// OtherNodes returns the nodes that are not in targets, sorted.
+func OtherNodes(nodes, targets []history.NodeID) []history.NodeID {
 	rest := slices.DeleteFunc(slices.Clone(nodes), func(n history.NodeID) bool { return slices.Contains(targets, n) })
 	slices.Sort(rest)
 	return rest

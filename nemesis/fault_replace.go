@@ -51,7 +51,7 @@ func (f Replace) Inject(ctx context.Context, c cluster.Cluster) error {
 func (f Replace) Heal(context.Context, cluster.Cluster) error { return nil }
 
 // Probe checks that the replacements are running and that the leader lists them as voters.
-func (f Replace) Probe(ctx context.Context, c cluster.Cluster, _ Wanted) (string, error) {
+func (f Replace) Probe(ctx context.Context, c cluster.Cluster, _ FaultState) (string, error) {
 	if saw, err := probeProcesses(ctx, c, cluster.Running, f.Targets.Names); err != nil {
 		return saw, err
 	}

@@ -33,11 +33,11 @@ func (Reset) Needs() []cluster.Capability {
 }
 
 // Probe opens test connections over the links.
-func (f Reset) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Reset) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return probeLinks(ctx, c, f.boundLinks, cluster.LinkTest{
 		Packets: 1, Wait: probeWait, Connect: true,
 	}, func(r cluster.LinkResult) bool {
-		if want == InForce {
+		if want == Active {
 			return r.Reset
 		}
 		return !r.Reset && r.Heard > 0

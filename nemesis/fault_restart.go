@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Restart kills its targets and restarts them immediately. The fault is over once all targets serve again, so
@@ -40,10 +41,11 @@ const (
 	Together Order = "together"
 )
 
+// The valid values of the fields Order, Version and Addresses of a [Restart].
 var (
-	orders       = []Order{Rolling, Together}
-	versions     = []cluster.Version{cluster.New, cluster.Old}
-	addressModes = []Addresses{KeepAddresses, SwapAddresses}
+	RestartOrders   = []Order{Rolling, Together}
+	RestartVersions = []cluster.Version{cluster.New, cluster.Old}
+	AddressModes    = []Addresses{KeepAddresses, SwapAddresses}
 )
 
 var errLoneSwap = errors.New("only nodes that are down together can swap their addresses: restart two or more at once")
@@ -58,13 +60,15 @@ var restartKind = Describe[Restart](Kind{
 	Parameters: []Parameter{
 		TargetsParameter(AnySpec...),
 		{"order", "each after the previous one serves again, or all down before any comes back (the default)",
-			joinNames(orders)},
+			textfmt.JoinCommas(RestartOrders)},
 		{"version", "start them from the binary that --upgrade names, or from the first one again",
-			joinNames(versions)},
+			textfmt.JoinCommas(RestartVersions)},
 		{"addresses", "whether the nodes of a compose file return at their own IP addresses (the default), or at each other's",
-			joinNames(addressModes)},
+			textfmt.JoinCommas(AddressModes)},
 	},
-	Draw: func(d *Draws) Fault { return Restart{Targets: d.Targets(), Order: orders[d.Rand.IntN(len(orders))]} },
+	Draw: func(d *Draws) Fault {
+		return Restart{Targets: d.Targets(), Order: RestartOrders[d.Rand.IntN(len(RestartOrders))]}
+	},
 })
 
 func (Restart) Kind() string { return "restart" }
@@ -184,7 +188,7 @@ func (f Restart) Heal(ctx context.Context, c cluster.Cluster) error {
 }
 
 // Probe checks that the targets are running, in the requested version if there is one.
-func (f Restart) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Restart) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if f.Version == "" {
 		return probeProcesses(ctx, c, cluster.Running, f.Targets.Names)
 	}
@@ -201,6 +205,6 @@ func (f Restart) Check() error {
 		return errLoneSwap
 	}
 
-	return cmp.Or(checkOneOf("order", f.Order, orders), checkOneOf("version", f.Version, versions),
-		checkOneOf("addresses", f.Addresses, addressModes), f.Targets.Check())
+	return cmp.Or(checkOneOf("order", f.Order, RestartOrders), checkOneOf("version", f.Version, RestartVersions),
+		checkOneOf("addresses", f.Addresses, AddressModes), f.Targets.Check())
 }

@@ -16,6 +16,15 @@ type routed interface {
 	route() Route
 }
 
+// RouteOf returns the route of a fault that shapes traffic, such as [Delay]. It returns false for any other fault.
+func RouteOf(f Fault) (Route, bool) {
+	r, ok := f.(routed)
+	if !ok {
+		return Route{}, false
+	}
+	return r.route(), true
+}
+
 // Stacked returns the fault to inject, probe or heal in place of the bound fault f, while the others are in force. If
 // none of them shapes or cuts a link of f, that is f itself. Otherwise, Inject adds f to their effects, Heal leaves
 // theirs, and Probe expects the sum. The probe of [Clients] leaves out the nodes that the others stop or throttle.
@@ -80,7 +89,7 @@ func sumOn(link cluster.Link, faults []Fault) (sum linkFaults) {
 		if r, ok := f.(routed); ok && slices.Contains(r.route().boundLinks, link) {
 			sum.traffic = addTraffic(sum.traffic, r.route().shaping)
 		}
-		if cutsWhole(f) && slices.Contains(f.Damage().Links, link) {
+		if CutsAllMessages(f) && slices.Contains(f.Damage().Links, link) {
 			sum.isCut = true
 		}
 	}

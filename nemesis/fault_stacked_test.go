@@ -1,7 +1,10 @@
-package nemesis
+package nemesis_test
 
 import (
+	"bytes"
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -11,36 +14,9 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
-
-// shapedNetwork is a cluster that remembers the shaping of each link. Its link tests show only delays.
-type shapedNetwork struct {
-	cluster.Cluster
-	links map[cluster.Link]cluster.Traffic
-}
-
-func (n shapedNetwork) Shape(_ context.Context, links []cluster.Link, t cluster.Traffic) error {
-	for _, l := range links {
-		n.links[l] = t
-	}
-	return nil
-}
-
-func (n shapedNetwork) Unshape(ctx context.Context, links []cluster.Link) error {
-	return n.Shape(ctx, links, cluster.Traffic{})
-}
-
-func (n shapedNetwork) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
-	var results []cluster.LinkResult
-	for _, l := range links {
-		r := cluster.LinkResult{Link: l, Sent: t.Packets, Delay: n.links[l].Delay}
-		if r.Delay <= t.Wait {
-			r.Heard = t.Packets
-		}
-		results = append(results, r)
-	}
-	return results, nil
-}
 
 func TestASpikeAddsToAStandingDelayAndLeavesIt(t *testing.T) {
 	s, err := readSteps(minuteOnFiveNodes(), "at: 1s, fault: delay, delay: 900ms, from: n1, to: [n2, n3]; "+
@@ -49,67 +25,40 @@ func TestASpikeAddsToAStandingDelayAndLeavesIt(t *testing.T) {
 	v := view(5, 1)
 	standing, err := s[0].Fault.Bind(v)
 	require.NoError(t, err)
-	v.Held = []Damage{standing.Damage()}
+	v.Held = []nemesis.Damage{standing.Damage()}
 	spike, err := s[1].Fault.Bind(v)
 	require.NoError(t, err)
-	spike = Stacked(spike, []Fault{standing})
+	spike = nemesis.Stacked(spike, []nemesis.Fault{standing})
 
-	ctx, c := t.Context(), shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}
+	ctx, c := t.Context(), nemesis.ShapedNetwork{Links: map[cluster.Link]cluster.Traffic{}}
 	requireDelays := func(shared, onlyStanding, onlySpike time.Duration) {
 		t.Helper()
-		require.Equal(t, shared*time.Millisecond, c.links[cluster.Link{From: "n1", To: "n2"}].Delay)
-		require.Equal(t, onlyStanding*time.Millisecond, c.links[cluster.Link{From: "n1", To: "n3"}].Delay)
-		require.Equal(t, onlySpike*time.Millisecond, c.links[cluster.Link{From: "n2", To: "n1"}].Delay)
+		require.Equal(t, shared*time.Millisecond, c.Links[cluster.Link{From: "n1", To: "n2"}].Delay)
+		require.Equal(t, onlyStanding*time.Millisecond, c.Links[cluster.Link{From: "n1", To: "n3"}].Delay)
+		require.Equal(t, onlySpike*time.Millisecond, c.Links[cluster.Link{From: "n2", To: "n1"}].Delay)
 	}
-	isSeen := func(want Wanted) bool {
-		_, err := Confirm(ctx, c, spike, want)
+	isSeen := func(want nemesis.FaultState) bool {
+		_, err := nemesis.Confirm(ctx, c, spike, want)
 		return err == nil
 	}
 
 	require.NoError(t, standing.Inject(ctx, c))
 	require.NoError(t, spike.Inject(ctx, c))
 	requireDelays(1300, 900, 400)
-	require.True(t, isSeen(InForce))
-	require.False(t, isSeen(Healed))
+	require.True(t, isSeen(nemesis.Active))
+	require.False(t, isSeen(nemesis.Healed))
 
 	require.NoError(t, spike.Heal(ctx, c))
 	requireDelays(900, 900, 0)
-	require.True(t, isSeen(Healed))
-	require.False(t, isSeen(InForce))
+	require.True(t, isSeen(nemesis.Healed))
+	require.False(t, isSeen(nemesis.Active))
 
 	require.NoError(t, standing.Heal(ctx, c))
-	require.False(t, isSeen(Healed), "the standing delay is gone")
-}
-
-func TestEffectsOnOneLinkAddUp(t *testing.T) {
-	a := cluster.Traffic{Delay: time.Second, Loss: 50, Corrupt: 99, Bandwidth: 800}
-	b := cluster.Traffic{Delay: time.Second, Jitter: time.Second, Distribution: cluster.Pareto, Loss: 50, Corrupt: 99, Bandwidth: 900}
-	want := cluster.Traffic{Delay: 2 * time.Second, Jitter: time.Second, Distribution: cluster.Pareto, Loss: 75, Corrupt: 99, Bandwidth: 800}
-	require.Equal(t, want, addTraffic(a, b))
-	require.Equal(t, want, addTraffic(b, a))
-	require.Equal(t, a, addTraffic(a, cluster.Traffic{}))
-	require.Equal(t, cluster.Traffic{Reset: true}, addTraffic(a, cluster.Traffic{Reset: true}))
-}
-
-func TestASmallShareIsNotRoundedAway(t *testing.T) {
-	for a := range 101 {
-		require.Equal(t, a, addPercent(a, 0))
-		require.Equal(t, 100, addPercent(a, 100))
-	}
-	for a := 1; a < 99; a++ {
-		for b := 1; b < 99; b++ {
-			require.Greater(t, addPercent(a, b), max(a, b))
-			require.Less(t, addPercent(a, b), 100)
-		}
-	}
-
-	five := cluster.Traffic{Loss: 5, Duplicate: 5, Reorder: 5, Corrupt: 5}
-	one := cluster.Traffic{Loss: 1, Duplicate: 1, Reorder: 1, Corrupt: 1}
-	require.Equal(t, cluster.Traffic{Loss: 6, Duplicate: 6, Reorder: 6, Corrupt: 6}, addTraffic(five, one))
+	require.False(t, isSeen(nemesis.Healed), "the standing delay is gone")
 }
 
 // bindOverlapping binds the steps of a schedule for five nodes, each while the earlier ones are in force.
-func bindOverlapping(t *testing.T, steps string) (faults []Fault) {
+func bindOverlapping(t *testing.T, steps string) (faults []nemesis.Fault) {
 	s, err := readSteps(minuteOnFiveNodes(), steps)
 	require.NoError(t, err, steps)
 
@@ -126,14 +75,14 @@ func bindOverlapping(t *testing.T, steps string) (faults []Fault) {
 func TestASlowLinkIsProbedIfTheFastOnesAreHidden(t *testing.T) {
 	faults := bindOverlapping(t, "at: 1s, fault: delay, delay: 2s, links: [n1>n4]; at: 2s, fault: partition, targets: n5; "+
 		"at: 3s, for: 1s, fault: delay, delay: 300ms, links: [n1>n4, n1>n5]")
-	ctx, c := t.Context(), shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}
+	ctx, c := t.Context(), nemesis.ShapedNetwork{Links: map[cluster.Link]cluster.Traffic{}}
 	require.NoError(t, faults[0].Inject(ctx, c))
-	spike := Stacked(faults[2], faults[:2])
+	spike := nemesis.Stacked(faults[2], faults[:2])
 
-	_, err := Confirm(ctx, c, spike, InForce)
-	require.ErrorIs(t, err, ErrProbeMismatch)
+	_, err := nemesis.Confirm(ctx, c, spike, nemesis.Active)
+	require.ErrorIs(t, err, nemesis.ErrProbeMismatch)
 	require.NoError(t, spike.Inject(ctx, c))
-	_, err = Confirm(ctx, c, spike, InForce)
+	_, err = nemesis.Confirm(ctx, c, spike, nemesis.Active)
 	require.NoError(t, err)
 }
 
@@ -159,18 +108,18 @@ func TestAFaultIsHiddenOnlyIfNoLinkShowsIt(t *testing.T) {
 		{"delay, delay: 500ms, jitter: 300ms", "bandwidth, kbps: 1000", true},
 	} {
 		faults := bindOverlapping(t, "at: 1s, fault: "+c.below+"; at: 2s, for: 1s, fault: "+c.above)
-		require.Equal(t, c.isHidden, IsHidden(Stacked(faults[1], faults[:1])), "%s above %s", c.above, c.below)
+		require.Equal(t, c.isHidden, nemesis.IsHidden(nemesis.Stacked(faults[1], faults[:1])), "%s above %s", c.above, c.below)
 	}
 }
 
-// jitteryNetwork is a shapedNetwork whose jitter is as misleading as it can be. It shortens each burst on a limited link,
+// jitteryNetwork is a nemesis.ShapedNetwork whose jitter is as misleading as it can be. It shortens each burst on a limited link,
 // and prolongs it on any other.
-type jitteryNetwork struct{ shapedNetwork }
+type jitteryNetwork struct{ nemesis.ShapedNetwork }
 
 func (n jitteryNetwork) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
 	var results []cluster.LinkResult
 	for _, l := range links {
-		traffic := n.links[l]
+		traffic := n.Links[l]
 		atOneKbps := time.Duration(8*t.Bytes*(t.Packets-1)) * time.Millisecond
 		span := traffic.Jitter
 		if traffic.Bandwidth > 0 {
@@ -186,14 +135,14 @@ func TestJitterNeitherHidesNorFeignsABandwidthLimit(t *testing.T) {
 		for _, kbps := range []string{"64", "100", "1000", "10000"} {
 			steps := "at: 1s, fault: delay, delay: 100ms, jitter: " + jitter + "; at: 2s, for: 1s, fault: bandwidth, kbps: " + kbps
 			faults := bindOverlapping(t, steps)
-			ctx, c := t.Context(), jitteryNetwork{shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}}
+			ctx, c := t.Context(), jitteryNetwork{nemesis.ShapedNetwork{Links: map[cluster.Link]cluster.Traffic{}}}
 			require.NoError(t, faults[0].Inject(ctx, c))
-			limit := Stacked(faults[1], faults[:1])
+			limit := nemesis.Stacked(faults[1], faults[:1])
 
-			_, err := Confirm(ctx, c, limit, InForce)
-			require.ErrorIs(t, err, ErrProbeMismatch, steps)
+			_, err := nemesis.Confirm(ctx, c, limit, nemesis.Active)
+			require.ErrorIs(t, err, nemesis.ErrProbeMismatch, steps)
 			require.NoError(t, limit.Inject(ctx, c))
-			_, err = Confirm(ctx, c, limit, InForce)
+			_, err = nemesis.Confirm(ctx, c, limit, nemesis.Active)
 			require.NoError(t, err, steps)
 		}
 	}
@@ -202,35 +151,35 @@ func TestJitterNeitherHidesNorFeignsABandwidthLimit(t *testing.T) {
 func TestACrashOfAWrittenScheduleDoesNotWaitForAStalledDisk(t *testing.T) {
 	const stall = "at: 1s, for: 9s, fault: disk, trouble: stalled, targets: n1; at: 3s, for: 1s, fault: "
 	for _, kind := range []string{"kill", "terminate", "power"} {
-		require.Equal(t, []history.NodeID{"n1"}, HitBy(bindOverlapping(t, stall+kind+", targets: n1")[1]))
-		require.Len(t, HitBy(bindOverlapping(t, stall+kind+", targets: all")[1]), 5)
+		require.Equal(t, []history.NodeID{"n1"}, nemesis.HitBy(bindOverlapping(t, stall+kind+", targets: n1")[1]))
+		require.Len(t, nemesis.HitBy(bindOverlapping(t, stall+kind+", targets: all")[1]), 5)
 	}
 }
 
 func TestACrashNeverDrawsAStalledNode(t *testing.T) {
-	hitsStalled := func(stalled history.NodeID, spec Spec, seed uint64) bool {
+	hitsStalled := func(stalled history.NodeID, spec nemesis.Spec, seed uint64) bool {
 		v := view(5, seed)
 		v.Leader = "n1"
 		v.Hit = func(step int) []history.NodeID { return [][]history.NodeID{{stalled}, {"n5"}}[step-1] }
-		stall := Disk{Targets: Targets{Names: v.Hit(1)}, Trouble: cluster.DiskStalled, Crashable: true}
-		v.Held = []Damage{stall.Damage()}
+		stall := nemesis.Disk{Targets: nemesis.Targets{Names: v.Hit(1)}, Trouble: cluster.DiskStalled, Crashable: true}
+		v.Held = []nemesis.Damage{stall.Damage()}
 
-		kill, err := Kill{Targets: Targets{Spec: spec}}.Bind(v)
+		kill, err := nemesis.Kill{Targets: nemesis.Targets{Spec: spec}}.Bind(v)
 		require.NoError(t, err, spec)
-		return slices.Contains(HitBy(kill), stalled)
+		return slices.Contains(nemesis.HitBy(kill), stalled)
 	}
 
 	for seed := range uint64(20) {
-		for _, spec := range []Spec{
-			One, Some, MinorityThird, Minority, Majority, MajorityOrMore, Follower, FollowersButOne, LeaderAndFollower,
-			LeaderInMinority, "2-nodes", "2-followers", "follower-but-step-2", "half-but-step-2", "all-but-step-1",
+		for _, spec := range []nemesis.Spec{
+			nemesis.One, nemesis.Some, nemesis.MinorityThird, nemesis.Minority, nemesis.Majority, nemesis.MajorityOrMore, nemesis.Follower, nemesis.FollowersButOne, nemesis.LeaderAndFollower,
+			nemesis.LeaderInMinority, "2-nodes", "2-followers", "follower-but-step-2", "half-but-step-2", "all-but-step-1",
 		} {
 			require.False(t, hitsStalled("n2", spec, seed), spec)
 		}
-		for _, spec := range []Spec{All, Followers, "step-1", "all-but-step-2"} {
+		for _, spec := range []nemesis.Spec{nemesis.All, nemesis.Followers, "step-1", "all-but-step-2"} {
 			require.True(t, hitsStalled("n2", spec, seed), spec)
 		}
-		for _, spec := range []Spec{Leader, LeaderAndFollower, LeaderInMinority} {
+		for _, spec := range []nemesis.Spec{nemesis.Leader, nemesis.LeaderAndFollower, nemesis.LeaderInMinority} {
 			require.True(t, hitsStalled("n1", spec, seed), spec)
 		}
 	}
@@ -253,14 +202,14 @@ func TestOnlyFaultsThatCanMeetAreStacked(t *testing.T) {
 	}
 }
 
-// cutNetwork adds partitions to a shapedNetwork.
+// cutNetwork adds partitions to a nemesis.ShapedNetwork.
 type cutNetwork struct {
-	shapedNetwork
+	nemesis.ShapedNetwork
 	cut map[cluster.Link]bool
 }
 
 func (n cutNetwork) TestLinks(ctx context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
-	results, err := n.shapedNetwork.TestLinks(ctx, links, t)
+	results, err := n.ShapedNetwork.TestLinks(ctx, links, t)
 	for i, r := range results {
 		if n.cut[r.Link] {
 			results[i].Heard = 0
@@ -271,26 +220,57 @@ func (n cutNetwork) TestLinks(ctx context.Context, links []cluster.Link, t clust
 
 func TestAPartitionIsToldFromADelay(t *testing.T) {
 	near, far := cluster.Link{From: "n1", To: "n2"}, cluster.Link{From: "n1", To: "n3"}
-	c := cutNetwork{shapedNetwork{links: map[cluster.Link]cluster.Traffic{}}, map[cluster.Link]bool{}}
-	delay, err := Delay{Route: Route{Links: []Link{Link(far)}}, Delay: Duration(3 * time.Second)}.Bind(view(3, 1))
+	c := cutNetwork{nemesis.ShapedNetwork{Links: map[cluster.Link]cluster.Traffic{}}, map[cluster.Link]bool{}}
+	delay, err := nemesis.Delay{Route: nemesis.Route{Links: []nemesis.Link{nemesis.Link(far)}}, Delay: nemesis.Duration(3 * time.Second)}.Bind(view(3, 1))
 	require.NoError(t, err)
 	require.NoError(t, delay.Inject(t.Context(), c))
 
-	partition := func(links ...cluster.Link) Probed {
-		return Stacked(Partition{}.onLinks(links), []Fault{delay}).(Probed)
+	partition := func(links ...cluster.Link) nemesis.Probed {
+		f := nemesis.Partition{Shape: nemesis.Listed}
+		for _, l := range links {
+			f.Links = append(f.Links, nemesis.Link(l))
+		}
+		return nemesis.Stacked(f, []nemesis.Fault{delay}).(nemesis.Probed)
 	}
-	isSeen := func(f Fault, want Wanted) bool {
-		_, err := Confirm(t.Context(), c, f, want)
+	isSeen := func(f nemesis.Fault, want nemesis.FaultState) bool {
+		_, err := nemesis.Confirm(t.Context(), c, f, want)
 		return err == nil
 	}
 	for _, c.cut[far] = range []bool{true, false} {
-		require.Equal(t, c.cut[far], isSeen(partition(far), InForce))
-		require.Equal(t, !c.cut[far], isSeen(partition(far), Healed))
+		require.Equal(t, c.cut[far], isSeen(partition(far), nemesis.Active))
+		require.Equal(t, !c.cut[far], isSeen(partition(far), nemesis.Healed))
 	}
 
 	// If there is a faster link, only the periodic probes wait for the slow one.
 	c.cut[near] = true
-	require.True(t, isSeen(partition(near, far), InForce))
-	_, err = partition(near, far).Probe(t.Context(), c, InForce)
-	require.ErrorIs(t, err, ErrProbeMismatch)
+	require.True(t, isSeen(partition(near, far), nemesis.Active))
+	_, err = partition(near, far).Probe(t.Context(), c, nemesis.Active)
+	require.ErrorIs(t, err, nemesis.ErrProbeMismatch)
+}
+
+func nodes(n int) []history.NodeID {
+	var all []history.NodeID
+	for i := range n {
+		all = append(all, history.NodeID(fmt.Sprintf("n%d", i+1)))
+	}
+	return all
+}
+
+func view(n int, seed uint64) nemesis.View {
+	return nemesis.View{Nodes: nodes(n), Leader: "n2", Rand: rand.New(rand.NewPCG(seed, 0))}
+}
+
+func minuteOnFiveNodes() nemesis.Profile {
+	return nemesis.Profile{Kinds: nemesis.Kinds(), Nodes: []history.NodeID{"n1", "n2", "n3", "n4", "n5"}, Duration: time.Minute}
+}
+
+// readSteps reads steps that are written without braces, and separated by semicolons.
+func readSteps(p nemesis.Profile, steps string) (nemesis.Schedule, error) {
+	return schedulefile.Read(p, strings.NewReader("- {"+strings.ReplaceAll(steps, "; ", "}\n- {")+"}\n"), nil)
+}
+
+func formatSchedule(t require.TestingT, s nemesis.Schedule) string {
+	var text bytes.Buffer
+	require.NoError(t, nemesis.WriteSchedule(&text, s))
+	return text.String()
 }

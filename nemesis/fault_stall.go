@@ -24,7 +24,8 @@ type Stall struct {
 	Function string `yaml:"function,omitempty" json:"function,omitempty"`
 }
 
-const stallOneInMin, stallOneInMax = 2, 10_000
+// The range of Stall.OneIn.
+const StallOneInMin, stallOneInMax = 2, 10_000
 
 var stallKind = Describe[Stall](Kind{
 	Summary: "single goroutines stopped, while the other goroutines of the targets go on",
@@ -32,13 +33,13 @@ var stallKind = Describe[Stall](Kind{
 	Parameters: []Parameter{
 		TargetsParameter(AnySpec...),
 		{"one-in", "a goroutine that wakes up stops with a chance of one in this number",
-			fmt.Sprint(stallOneInMin, " to ", stallOneInMax)},
+			fmt.Sprint(StallOneInMin, " to ", stallOneInMax)},
 		{"locks", "choose among functions instead, and stop every goroutine that is about to take a lock in them", "true or false"},
 		{"function", "in place of one-in: stop every goroutine at its next lock, channel, go statement or system call " +
 			"in this function", "a name such as applySnapshot or store.Compact"},
 	},
 	Draw: func(d *Draws) Fault {
-		f := Stall{Targets: leader, OneIn: stallOneInMin + d.Rand.IntN(4<<d.Rand.IntN(6))}
+		f := Stall{Targets: Targets{Spec: Leader}, OneIn: StallOneInMin + d.Rand.IntN(4<<d.Rand.IntN(6))}
 		if d.Rand.IntN(3) == 0 { // a leader does the most things at once, so it gets the other two thirds
 			f.Targets = d.Targets()
 		}
@@ -116,7 +117,7 @@ func (f Stall) apply(ctx context.Context, c cluster.Cluster, what string, oneIn 
 }
 
 // Probe checks that the targets' goroutines are subject to stalls, or no longer are.
-func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if f.Function != "" {
 		return f.probeFunction(c, want)
 	}
@@ -125,20 +126,20 @@ func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (strin
 			return "stalls no goroutine", want == Healed
 		}
 		if f.Locks {
-			return fmt.Sprintf("stalls one function in %d", state.StallOneIn), want == InForce
+			return fmt.Sprintf("stalls one function in %d", state.StallOneIn), want == Active
 		}
-		return fmt.Sprintf("stalls one goroutine in %d", state.StallOneIn), want == InForce
+		return fmt.Sprintf("stalls one goroutine in %d", state.StallOneIn), want == Active
 	}, want.choose("stalls", "none"))
 }
 
-func (f Stall) probeFunction(c cluster.Cluster, want Wanted) (string, error) {
+func (f Stall) probeFunction(c cluster.Cluster, want FaultState) (string, error) {
 	trapper, err := cluster.As[cluster.Trapper](c)
 	if err != nil {
 		return "", err
 	}
 	return probeAll(f.Targets.Names, want.choose("stalls", "none"), func(n history.NodeID) (string, bool, error) {
 		if inForce, _ := trapper.FunctionStall(n, f.Function); inForce {
-			return fmt.Sprintf("%s stalls goroutines in %s", n, f.Function), want == InForce, nil
+			return fmt.Sprintf("%s stalls goroutines in %s", n, f.Function), want == Active, nil
 		}
 		return fmt.Sprintf("%s stalls no goroutine in %s", n, f.Function), want == Healed, nil
 	})
@@ -155,8 +156,8 @@ func (f Stall) Check() error {
 	if f.Function != "" {
 		return cmp.Or(checkFunctionName(f.Function), f.Targets.Check())
 	}
-	if f.OneIn < stallOneInMin || f.OneIn > stallOneInMax {
-		return fmt.Errorf("one-in: %d is not %d to %d", f.OneIn, stallOneInMin, stallOneInMax)
+	if f.OneIn < StallOneInMin || f.OneIn > stallOneInMax {
+		return fmt.Errorf("one-in: %d is not %d to %d", f.OneIn, StallOneInMin, stallOneInMax)
 	}
 	return f.Targets.Check()
 }

@@ -107,7 +107,7 @@ func (f Traffic) shape() cluster.Traffic {
 
 // Probe probes each effect like the corresponding single-effect fault. The effects can hide each other, just as those
 // of [Stacked] faults can.
-func (f Traffic) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (f Traffic) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	f.shaping = f.shape() // so that an unbound fault fails
 	return stacked{Fault: f, own: f.Route, groups: []linkGroup{{links: f.boundLinks}}}.Probe(ctx, c, want)
 }

@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Transfer moves the leadership to another node while the cluster is under load. The fault is over once that
@@ -56,13 +57,13 @@ func (f Transfer) successor(v View) (history.NodeID, error) {
 		if _, err := requireFree(v, []history.NodeID{f.To}); err != nil {
 			return "", err
 		}
-		if !slices.Contains(v.leaderNodes(), f.To) {
-			return "", fmt.Errorf("%s cannot lead; choose one of %s", f.To, joinNames(v.leaderNodes()))
+		if !slices.Contains(v.LeaderNodes(), f.To) {
+			return "", fmt.Errorf("%s cannot lead; choose one of %s", f.To, textfmt.JoinCommas(v.LeaderNodes()))
 		}
 		return f.To, nil
 	}
 	able := slices.DeleteFunc(v.freeNodes(), func(n history.NodeID) bool {
-		return n == v.Leader || !slices.Contains(v.leaderNodes(), n)
+		return n == v.Leader || !slices.Contains(v.LeaderNodes(), n)
 	})
 	if len(able) == 0 {
 		return "", errors.New("no other node can lead")
@@ -89,7 +90,7 @@ func (f Transfer) Heal(context.Context, cluster.Cluster) error { return nil }
 
 // Probe asks the node f.To whether it is the leader. It must be called right after the transfer, because that
 // node may soon lose the leadership again.
-func (f Transfer) Probe(ctx context.Context, c cluster.Cluster, _ Wanted) (string, error) {
+func (f Transfer) Probe(ctx context.Context, c cluster.Cluster, _ FaultState) (string, error) {
 	if f.To == "" {
 		return "", ErrUnbound
 	}
@@ -110,5 +111,5 @@ func (f Transfer) Check() error {
 	if f.To == "" {
 		return nil
 	}
-	return checkNames([]history.NodeID{f.To})
+	return CheckNodeNames([]history.NodeID{f.To})
 }

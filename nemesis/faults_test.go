@@ -377,7 +377,7 @@ func faultOn(kind string, n history.NodeID) Fault {
 	if err != nil {
 		panic(err)
 	}
-	return withTargets(examples[0].Fault, targets)
+	return WithTargets(examples[0].Fault, targets)
 }
 
 func TestTrafficNamesItsLinks(t *testing.T) {

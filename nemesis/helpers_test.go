@@ -25,6 +25,11 @@ func view(n int, seed uint64) View {
 	return View{Nodes: nodes(n), Leader: "n2", Rand: rand.New(rand.NewPCG(seed, 0))}
 }
 
+var (
+	leader    = Targets{Spec: Leader}
+	everyNode = Targets{Spec: All}
+)
+
 // recordingCluster is a fake cluster with every capability. It records the calls that it receives.
 type recordingCluster struct {
 	cluster.Cluster
@@ -104,7 +109,7 @@ func (r *recordingCluster) Trouble(_ context.Context, f cluster.DiskFault, n ...
 func (r *recordingCluster) Cure(_ context.Context, f cluster.DiskFault, n ...history.NodeID) error {
 	return r.note("cure "+string(f.Trouble)+f.Files, n)
 }
-func (r *recordingCluster) SwapDisks(_ context.Context, with cluster.DiskTrouble, n ...history.NodeID) error {
+func (r *recordingCluster) SwapDisks(_ context.Context, with cluster.DiskFaultKind, n ...history.NodeID) error {
 	return r.note("swap "+string(with), n)
 }
 func (r *recordingCluster) ReturnDisks(_ context.Context, n ...history.NodeID) error {
@@ -137,6 +142,36 @@ func (r *recordingCluster) CutKinds(_ context.Context, l []cluster.Link, kinds [
 	return r.note(fmt.Sprint("cut ", kinds), l)
 }
 
+// ShapedNetwork is a cluster that remembers the shaping of each link. Its link tests show only delays.
+// It is exported for the tests of package nemesis_test.
+type ShapedNetwork struct {
+	cluster.Cluster
+	Links map[cluster.Link]cluster.Traffic
+}
+
+func (n ShapedNetwork) Shape(_ context.Context, links []cluster.Link, t cluster.Traffic) error {
+	for _, l := range links {
+		n.Links[l] = t
+	}
+	return nil
+}
+
+func (n ShapedNetwork) Unshape(ctx context.Context, links []cluster.Link) error {
+	return n.Shape(ctx, links, cluster.Traffic{})
+}
+
+func (n ShapedNetwork) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
+	var results []cluster.LinkResult
+	for _, l := range links {
+		r := cluster.LinkResult{Link: l, Sent: t.Packets, Delay: n.Links[l].Delay}
+		if r.Delay <= t.Wait {
+			r.Heard = t.Packets
+		}
+		results = append(results, r)
+	}
+	return results, nil
+}
+
 // bareCluster is a cluster without capabilities.
 type bareCluster struct{ cluster.Cluster }
 
@@ -160,7 +195,7 @@ var (
 		return Targets{Names: anyNames.Draw(t, "targets")}
 	})
 	anyPartition = rapid.Custom(func(t *rapid.T) Partition {
-		f := Partition{Shape: rapid.SampledFrom(shapes).Draw(t, "shape")}
+		f := Partition{Shape: rapid.SampledFrom(Shapes).Draw(t, "shape")}
 		open := rapid.Bool().Draw(t, "open")
 		switch f.Shape {
 		case Isolate:
@@ -175,10 +210,10 @@ var (
 			}
 		case Ring:
 			if names := anyNames.Draw(t, "ends"); len(names) >= 2 && !open {
-				f.Links = linksBetween(names[:1], names[1:])
+				f.Links = LinksBetween(names[:1], names[1:])
 			}
 		case Listed:
-			f.Links = linksBetween([]history.NodeID{"n1"}, []history.NodeID{"n2", "n3"})
+			f.Links = LinksBetween([]history.NodeID{"n1"}, []history.NodeID{"n2", "n3"})
 		}
 		if rapid.Bool().Draw(t, "selective") {
 			f.Messages = rapid.SliceOfNDistinct(rapid.StringMatching(`[A-Za-z][A-Za-z0-9_]{0,9}`), 1, 4,
@@ -188,7 +223,7 @@ var (
 	})
 	few     = func(targets Targets) bool { return targets.Spec != Majority }
 	anyDisk = rapid.Custom(func(t *rapid.T) Disk {
-		f := Disk{Trouble: rapid.SampledFrom(diskModes).Draw(t, "trouble")}
+		f := Disk{Trouble: rapid.SampledFrom(DiskFaultKinds).Draw(t, "trouble")}
 		if !f.swapsDisks() {
 			f.Files = rapid.StringMatching(`[a-z*?.]{0,5}`).Draw(t, "files")
 		}
@@ -205,16 +240,16 @@ var (
 			if rapid.Bool().Draw(t, "strobes") {
 				f.Strobe = Duration(rapid.Int64Range(int64(strobeMin), int64(strobeMax)).Draw(t, "strobe"))
 			}
-			f.Jump = Duration(rapid.Int64Range(-int64(timeMax),
-				int64(timeMax)).Filter(func(n int64) bool { return n != 0 }).Draw(t, "by"))
+			f.Jump = Duration(rapid.Int64Range(-int64(TimeMax),
+				int64(TimeMax)).Filter(func(n int64) bool { return n != 0 }).Draw(t, "by"))
 		} else {
-			f.Rate = rapid.IntRange(1, rateMax).Filter(func(n int) bool { return n != 100 }).Draw(t, "rate")
+			f.Rate = rapid.IntRange(1, ClockRateMax).Filter(func(n int) bool { return n != 100 }).Draw(t, "rate")
 		}
 		return f
 	})
 	anyRoute = rapid.Custom(func(t *rapid.T) Route {
 		if names := anyNames.Draw(t, "ends"); len(names) >= 2 && rapid.Bool().Draw(t, "links") {
-			return Route{Links: linksBetween(names[:1], names[1:])}
+			return Route{Links: LinksBetween(names[:1], names[1:])}
 		}
 		return Route{
 			Targets:   anyTargets.Draw(t, "targets"),
@@ -269,19 +304,19 @@ var (
 			return Terminate{anyTargets.Draw(t, kind)}
 		case "restart":
 			return Restart{
-				Targets: anyTargets.Draw(t, kind), Order: rapid.SampledFrom(append(orders, "")).Draw(t, "order"),
-				Version: rapid.SampledFrom(append(versions, "")).Draw(t, "version"),
+				Targets: anyTargets.Draw(t, kind), Order: rapid.SampledFrom(append(RestartOrders, "")).Draw(t, "order"),
+				Version: rapid.SampledFrom(append(RestartVersions, "")).Draw(t, "version"),
 			}
 		case "crash":
 			return Crash{
-				Targets: anyTargets.Draw(t, kind), When: rapid.SampledFrom(crashSides).Draw(t, "when"),
-				Call: rapid.SampledFrom(diskCalls).Draw(t, "call"), Files: "*.wal",
+				Targets: anyTargets.Draw(t, kind), When: rapid.SampledFrom(CrashSides).Draw(t, "when"),
+				Call: rapid.SampledFrom(DiskCalls).Draw(t, "call"), Files: "*.wal",
 				Count: rapid.IntRange(0, crashCountMax).Draw(t, "count"), Power: rapid.Bool().Draw(t, "power"),
 			}
 		case "cpu":
-			return CPU{anyTargets.Draw(t, kind), rapid.IntRange(1, cpuMax).Draw(t, "percent")}
+			return CPU{anyTargets.Draw(t, kind), rapid.IntRange(1, CPUPercentMax).Draw(t, "percent")}
 		case "stall":
-			oneIn := rapid.IntRange(stallOneInMin, stallOneInMax).Draw(t, "one-in")
+			oneIn := rapid.IntRange(StallOneInMin, stallOneInMax).Draw(t, "one-in")
 			return Stall{Targets: anyTargets.Draw(t, kind), OneIn: oneIn, Locks: rapid.Bool().Draw(t, "locks")}
 		case "memory":
 			return Memory{anyTargets.Draw(t, kind), rapid.IntRange(memoryMin, memoryMax).Draw(t, "mib")}
@@ -299,7 +334,7 @@ var (
 			panic("anyFault needs a case for the kind " + kind)
 		}
 	})
-	anyTime = rapid.Map(rapid.Int64Range(0, int64(timeMax)),
+	anyTime = rapid.Map(rapid.Int64Range(0, int64(TimeMax)),
 		func(n int64) time.Duration { return time.Duration(n) })
 	anyExpectations = rapid.Custom(func(t *rapid.T) Expectations {
 		var all Expectations
@@ -340,8 +375,8 @@ func anyStep(t *rapid.T, before Schedule) Step {
 		s.Led, s.Begun = "n2", anyTime.Draw(t, "begun")
 	}
 	if rapid.Bool().Draw(t, "repeated") {
-		s.Times = rapid.IntRange(0, stepsMax).Draw(t, "times")
-		s.Every = time.Duration(rapid.Int64Range(max(1, int64(s.For)), int64(timeMax)).Draw(t, "every"))
+		s.Times = rapid.IntRange(0, StepsMax).Draw(t, "times")
+		s.Every = time.Duration(rapid.Int64Range(max(1, int64(s.For)), int64(TimeMax)).Draw(t, "every"))
 	}
 	if rapid.Bool().Draw(t, "waits") {
 		s.At, s.Every = 0, 0

@@ -9,6 +9,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"senkei/harness/cluster"
+	"senkei/internal/base/textfmt"
 )
 
 // Kinds returns the built-in kinds of fault. Every new built-in kind must be listed here. A caller may append
@@ -80,7 +81,7 @@ type Parameter struct {
 func TargetsParameter(of ...Spec) Parameter {
 	return Parameter{
 		"targets", "the nodes that are hit",
-		"a list such as [n1, n2], or " + joinNames(of) + ", trigger, or step-1 for the targets of that step",
+		"a list such as [n1, n2], or " + textfmt.JoinCommas(of) + ", trigger, or step-1 for the targets of that step",
 	}
 }
 
@@ -101,6 +102,12 @@ func Describe[F Fault](k Kind) Kind {
 // Name returns the name that schedules and histories use for this kind of fault, such as "kill". It equals
 // the result of Fault.Kind.
 func (k Kind) Name() string { return k.zero.Kind() }
+
+// Zero returns a fault of this kind without targets or other settings. Its type tells the kinds apart.
+func (k Kind) Zero() Fault { return k.zero }
+
+// Decode reads a step of this kind from its YAML, in the exact form that [WriteSchedule] writes.
+func (k Kind) Decode(n ast.Node) (Step, error) { return k.read(n) }
 
 // Needs lists the capabilities that a cluster must have for a plan to use this kind.
 func (k Kind) Needs() []cluster.Capability { return k.zero.Needs() }
@@ -136,7 +143,7 @@ func (t Table) Names() []string {
 func (t Table) Named(name string) (Kind, error) {
 	i := slices.IndexFunc(t, func(k Kind) bool { return k.Name() == name })
 	if i < 0 {
-		return Kind{}, fmt.Errorf("fault %.40q is none of %s", name, joinNames(t.Names()))
+		return Kind{}, fmt.Errorf("fault %.40q is none of %s", name, textfmt.JoinCommas(t.Names()))
 	}
 	return t[i], nil
 }

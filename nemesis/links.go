@@ -12,6 +12,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Link is a one-way connection from one node to another. It is a cluster.Link with the text form "n1>n2",
@@ -38,21 +39,21 @@ func (l *Link) UnmarshalYAML(n ast.Node) error {
 	return nil
 }
 
-// linksBetween returns the links that connect nodes of different groups, in both directions.
-func linksBetween(groups ...[]history.NodeID) []Link {
+// LinksBetween returns the links that connect nodes of different groups, in both directions.
+func LinksBetween(groups ...[]history.NodeID) []Link {
 	var links []Link
 	for i, a := range groups {
 		for j, b := range groups {
 			if i != j {
-				links = append(links, linksFromTo(a, b)...)
+				links = append(links, LinksFromTo(a, b)...)
 			}
 		}
 	}
 	return links
 }
 
-// linksFromTo returns the links from each node of the first list to each node of the second.
-func linksFromTo(from, to []history.NodeID) []Link {
+// LinksFromTo returns the links from each node of the first list to each node of the second.
+func LinksFromTo(from, to []history.NodeID) []Link {
 	var links []Link
 	for _, a := range from {
 		for _, b := range to {
@@ -66,7 +67,7 @@ func linksFromTo(from, to []history.NodeID) []Link {
 // argument lists all nodes of the cluster.
 func linksTouching(some, nodes []history.NodeID) []cluster.Link {
 	var links []Link
-	for _, l := range linksFromTo(nodes, nodes) {
+	for _, l := range LinksFromTo(nodes, nodes) {
 		if l.From != l.To && touches(cluster.Link(l), some) {
 			links = append(links, l)
 		}
@@ -81,7 +82,7 @@ func touches(l cluster.Link, nodes []history.NodeID) bool {
 
 // sortedClusterLinks sorts links in place and returns them as cluster.Links.
 func sortedClusterLinks(links []Link) []cluster.Link {
-	sortLinks(links)
+	SortLinks(links)
 	out := make([]cluster.Link, len(links))
 	for i, l := range links {
 		out[i] = cluster.Link(l)
@@ -89,7 +90,8 @@ func sortedClusterLinks(links []Link) []cluster.Link {
 	return out
 }
 
-func sortLinks(links []Link) {
+// SortLinks sorts links by their sender, and then by their receiver.
+func SortLinks(links []Link) {
 	slices.SortFunc(links, func(a, b Link) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 	})
@@ -104,7 +106,7 @@ func describeCutLinks(links []Link) string {
 	}
 	var texts []string
 	for _, n := range slices.Sorted(maps.Keys(silent)) {
-		texts = append(texts, fmt.Sprintf("%s no longer hears %s", n, joinNames(silent[n])))
+		texts = append(texts, fmt.Sprintf("%s no longer hears %s", n, textfmt.JoinCommas(silent[n])))
 	}
 	return strings.Join(texts, "; ")
 }

@@ -26,7 +26,8 @@ const (
 	IdleSessions Load = "idle"
 )
 
-var loads = []Load{ReadsOnly, LateReads, StrandedWrites, Burst, Flood, IdleSessions}
+// Loads lists the valid values of a [Load].
+var Loads = []Load{ReadsOnly, LateReads, StrandedWrites, Burst, Flood, IdleSessions}
 
 // HoldsBackWrites reports whether the load may keep all writes from the nodes that could accept them. A lack of
 // acknowledged writes then says nothing about the store.

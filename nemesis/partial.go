@@ -34,7 +34,7 @@ func Partial(ctx context.Context, c cluster.Cluster, f Fault, failure error) Fau
 		isHit = func(n history.NodeID) bool { return hasMotion(ctx, c, n, cluster.Frozen) }
 	case Power, Crash:
 		// The disks lose their unsynced data only once all targets have been killed without an error.
-		part = Kill{targetsOf(f)}
+		part = Kill{TargetsOf(f)}
 	case Restart:
 		// A target that runs may have been restarted already. If only the confirmation failed, all have.
 		isDown := isHit
@@ -48,7 +48,7 @@ func Partial(ctx context.Context, c cluster.Cluster, f Fault, failure error) Fau
 	if len(hit) == 0 {
 		return nil
 	}
-	return withTargets(part, Targets{Names: hit})
+	return WithTargets(part, Targets{Names: hit})
 }
 
 // hasMotion reports whether the processes of node n are seen in one of the given states.

@@ -35,15 +35,15 @@ type Profile struct {
 	// Absence is how long a node must be away to need a snapshot, if that is known. The scene
 	// lag-follower-kill-leader lasts so long.
 	Absence time.Duration
-	// Seed decides the random times and faults of a handwritten schedule; see [Profile.ReadSchedule].
+	// Seed decides the random times and faults of a handwritten schedule; see [senkei/nemesis/schedulefile.Read].
 	Seed uint64
-	// Skip leaves faults and scenes out of a [Mix] or a [Script].
+	// Skip leaves faults and scenes out of a mix or a script.
 	Skip Skip
 	// Recover is the store's time to recover, or 0 if that is not known.
 	Recover time.Duration
 	// MajorityServes is set if the store promises to serve while a minority is away.
 	MajorityServes bool
-	// CrashStop is set if the store's nodes must never restart. A [Mix] or a [Script] then leaves out the faults and scenes
+	// CrashStop is set if the store's nodes must never restart. A mix or a script then leaves out the faults and scenes
 	// that need a restart, and a handwritten schedule must do without them. A drawn schedule still has too many kills, until
 	// it has gone through [Profile.FitCrashStop].
 	CrashStop bool
@@ -53,6 +53,10 @@ type Profile struct {
 	OpTimeout time.Duration
 }
 
+// DefaultMix is the name of the mix that a run on real nodes gets if the user chooses no faults. Package
+// [senkei/nemesis/scenes] defines the mixes.
+const DefaultMix = "default"
+
 // The defaults suit a cluster that elects a leader in about a second. They give it enough time to notice each fault,
 // and to do some work before the next fault.
 const (
@@ -61,11 +65,13 @@ const (
 )
 
 const (
-	warmUpMax    = 2 * time.Second
-	meanTimeLow  = 100 * time.Millisecond
-	durationLow  = time.Second
-	planRounding = time.Millisecond
+	warmUpMax   = 2 * time.Second
+	meanTimeLow = 100 * time.Millisecond
+	durationLow = time.Second
 )
+
+// TimePrecision is the precision of the times that are drawn.
+const TimePrecision = time.Millisecond
 
 // Plan generates a random schedule, which depends only on rng and p.
 //
@@ -88,15 +94,15 @@ func Plan(rng *rand.Rand, p Profile) (Schedule, error) {
 		if err != nil {
 			return nil, fmt.Errorf("plan faults: %w", err)
 		}
-		if step.end() > p.Duration {
+		if step.End() > p.Duration {
 			return pl.steps, nil
 		}
-		if len(pl.steps) == stepsMax {
+		if len(pl.steps) == StepsMax {
 			return nil, fmt.Errorf("plan faults: more than %d would fit into %s: lengthen the interval",
-				stepsMax, p.Duration)
+				StepsMax, p.Duration)
 		}
 		pl.steps = append(pl.steps, step)
-		pl.idleAt = max(pl.idleAt, step.end())
+		pl.idleAt = max(pl.idleAt, step.End())
 	}
 }
 
@@ -106,9 +112,9 @@ func (p Profile) check() error {
 		return errors.New("there are no nodes to hit")
 	case len(p.Kinds) == 0:
 		return errors.New("there are no kinds of fault to choose from")
-	case p.Duration < durationLow || p.Duration > timeMax:
+	case p.Duration < durationLow || p.Duration > TimeMax:
 		return fmt.Errorf("a run of %s is too short or too long for faults; choose %s to %s",
-			p.Duration, durationLow, timeMax)
+			p.Duration, durationLow, TimeMax)
 	case !p.isValidMean(p.Interval):
 		return fmt.Errorf("an interval of %s is not between %s and the duration of %s",
 			p.Interval, meanTimeLow, p.Duration)
@@ -122,7 +128,7 @@ func (p Profile) check() error {
 		if err := k.Takes(len(p.Nodes)); err != nil {
 			return err
 		}
-		if err := checkNoRestart(k.zero); err != nil && p.CrashStop {
+		if err := CheckNoRestart(k.zero); err != nil && p.CrashStop {
 			return fmt.Errorf("%s: %w", k.Name(), err)
 		}
 		if p.Offers == nil {
@@ -132,7 +138,7 @@ func (p Profile) check() error {
 			return fmt.Errorf("%s: %w", k.Name(), err)
 		}
 	}
-	return checkNames(p.Nodes)
+	return CheckNodeNames(p.Nodes)
 }
 
 // isValidMean reports whether d is valid as the mean length of a fault (p.Hold) or of the gap between faults
@@ -144,8 +150,8 @@ func (p Profile) isValidMean(d time.Duration) bool {
 	return meanTimeLow <= d && d <= p.Duration
 }
 
-// knowsLeader reports whether the runtime can identify the leader.
-func (p Profile) knowsLeader() bool {
+// KnowsLeader reports whether the runtime can identify the leader.
+func (p Profile) KnowsLeader() bool {
 	return p.Offers == nil || p.Offers.Lacks(cluster.CanTellStatus) == nil
 }
 
@@ -162,23 +168,23 @@ type planner struct {
 	idleAt         time.Duration // when the last of the steps ends
 }
 
-// meanSpacing returns the mean time to leave between two bursts of faults, where each burst adds stepsPerBurst
+// MeanSpacing returns the mean time to leave between two bursts of faults, where each burst adds stepsPerBurst
 // steps to the schedule. The result is normally wanted. In a very long run, that spacing would produce too
-// many steps, so the result is a longer time that keeps the schedule well below stepsMax.
-func (p Profile) meanSpacing(wanted time.Duration, stepsPerBurst int) time.Duration {
-	return max(wanted, time.Duration(stepsPerBurst)*p.Duration/(stepsMax*3/4))
+// many steps, so the result is a longer time that keeps the schedule well below StepsMax.
+func (p Profile) MeanSpacing(wanted time.Duration, stepsPerBurst int) time.Duration {
+	return max(wanted, time.Duration(stepsPerBurst)*p.Duration/(StepsMax*3/4))
 }
 
 func newPlanner(rng *rand.Rand, p Profile) *planner {
 	pl := &planner{
-		draws:       Draws{Rand: rng, Nodes: len(p.view().voters()), cycles: map[string][]int{}},
-		view:        p.view(),
+		draws:       Draws{Rand: rng, Nodes: len(p.View().Voters())},
+		view:        p.View(),
 		kinds:       p.Kinds,
-		knowsLeader: p.knowsLeader(),
-		interval:    cmp.Or(p.Interval, p.meanSpacing(DefaultInterval, 1)),
+		knowsLeader: p.KnowsLeader(),
+		interval:    cmp.Or(p.Interval, p.MeanSpacing(DefaultInterval, 1)),
 		hold:        cmp.Or(p.Hold, DefaultHold),
 		overlap:     p.Overlap,
-		idleAt:      p.warmUp(),
+		idleAt:      p.WarmUp(),
 	}
 	pl.view.Rand = rng
 	pl.leaderFirst = p.LeaderFirst
@@ -214,7 +220,7 @@ func (p *planner) next() (Step, error) {
 	// aiming this fault at the leader, because the previous fault may have taken the leader down.
 	if last := p.last(); !aimed && last.For > 0 && p.drawOverlap() {
 		step.At = last.At + time.Duration(rng.Int64N(int64(last.For)))
-		step.At = step.At.Truncate(planRounding)
+		step.At = step.At.Truncate(TimePrecision)
 		if together, ok := p.tryOverlap(step); ok {
 			return together, nil
 		}
@@ -253,7 +259,7 @@ func (p *planner) last() Step {
 func (p *planner) tryOverlap(step Step) (Step, bool) {
 	var held []Damage
 	for _, s := range p.steps {
-		if s.end() <= step.At {
+		if s.End() <= step.At {
 			continue
 		}
 		damage := s.Fault.Damage()
@@ -283,7 +289,7 @@ func (p *planner) bindUnlessLeader(f Fault, held []Damage) (Fault, error) {
 		}
 		// The fault targets the leader, but this cluster has no way to tell us which node leads. Pretend that a
 		// random node is the leader.
-		nodes := view.leaderNodes()
+		nodes := view.LeaderNodes()
 		view.Leader = nodes[p.draws.Rand.IntN(len(nodes))]
 		return f.Bind(view)
 	}
@@ -292,5 +298,32 @@ func (p *planner) bindUnlessLeader(f Fault, held []Damage) (Fault, error) {
 
 // drawAround draws a duration uniformly from 0.5 to 1.5 times mean.
 func (p *planner) drawAround(mean time.Duration) time.Duration {
-	return (mean/2 + time.Duration(p.draws.Rand.Int64N(int64(mean)))).Truncate(planRounding)
+	return (mean/2 + time.Duration(p.draws.Rand.Int64N(int64(mean)))).Truncate(TimePrecision)
 }
+
+// Lacks returns the reason why the cluster cannot have faults of kind k, or nil if it can.
+func (p Profile) Lacks(k Kind) error {
+	if p.Skip.CoversKind(k) {
+		return ErrSkipped
+	}
+	if err := p.lacksForCrashStop(k); err != nil {
+		return err
+	}
+	if err := k.Takes(len(p.Nodes)); err != nil || p.Offers == nil {
+		return err
+	}
+	return p.Offers.Lacks(k.Needs()...)
+}
+
+// Has reports whether p's cluster can have the built-in kind of fault with this name.
+func (p Profile) Has(name string) bool {
+	k, err := p.Kinds.Named(name)
+	return err == nil && !k.IsDefined() && p.Lacks(k) == nil
+}
+
+// WarmUp returns how long the clients run before the first drawn fault.
+func (p Profile) WarmUp() time.Duration { return min(warmUpMax, p.Duration/10).Truncate(TimePrecision) }
+
+// View returns the cluster as the planner first sees it: no fault is in force, and the leader is
+// unknown.
+func (p Profile) View() View { return View{Nodes: p.Nodes, Roles: p.Roles} }

@@ -22,7 +22,7 @@ func (p Profile) lacksForCrashStop(k Kind) error {
 	case k.StopsForGood() && CrashesMax(p.Roles.For(p.Nodes)) == 0:
 		return errNoMinority
 	default:
-		return checkNoRestart(k.zero)
+		return CheckNoRestart(k.zero)
 	}
 }
 
@@ -45,16 +45,16 @@ func (p Profile) FitCrashStop(rng *rand.Rand, s Schedule) (Schedule, error) {
 		switch {
 		case step.Fault == nil:
 		case StopsForGood(step.Fault) && i >= first && len(c.spare) > 0:
-			s[i].Fault = withTargets(step.Fault, c.drawVictim(step))
+			s[i].Fault = WithTargets(step.Fault, c.drawVictim(step))
 			continue
 		case StopsForGood(step.Fault):
-			s[i].Fault = Pause{targetsOf(step.Fault)}
-			isDropped[i] = !p.has(Pause{}.Kind())
+			s[i].Fault = Pause{TargetsOf(step.Fault)}
+			isDropped[i] = !p.Has(Pause{}.Kind())
 		}
 
 		// The planner has named the targets in advance, and they may be gone by now.
 		if i > first && step.Fault != nil && step.Scene == "" {
-			s[i].Fault = withTargets(s[i].Fault, c.describeNames(HitBy(s[i].Fault)))
+			s[i].Fault = WithTargets(s[i].Fault, c.describeNames(HitBy(s[i].Fault)))
 		}
 	}
 
@@ -76,7 +76,7 @@ type crashPlanner struct {
 func newCrashPlanner(rng *rand.Rand, p Profile) *crashPlanner {
 	c := &crashPlanner{Profile: p, rng: rng, roles: p.Roles.For(p.Nodes)}
 	for i, r := range c.roles {
-		c.spare = append(c.spare, slices.Repeat([]int{i}, maxMinority(len(r.Nodes)))...)
+		c.spare = append(c.spare, slices.Repeat([]int{i}, MaxMinority(len(r.Nodes)))...)
 	}
 	return c
 }
@@ -109,13 +109,13 @@ func (c *crashPlanner) drawFirstCrash(s Schedule) int {
 
 // drawVictim returns the target of a step that stops one node for good, and takes it from c.spare.
 func (c *crashPlanner) drawVictim(step Step) Targets {
-	own := targetsOf(step.Fault)
+	own := TargetsOf(step.Fault)
 
 	// A step keeps its aim at the leader. Half of the others get it, because a run has so few crashes.
 	leading := slices.Index(c.spare, c.leadingRole(step))
 	if leading >= 0 && (own.Spec == Leader || c.rng.IntN(2) == 0) {
 		c.spare = slices.Delete(c.spare, leading, leading+1)
-		return leader
+		return Targets{Spec: Leader}
 	}
 
 	i := c.rng.IntN(len(c.spare))
@@ -127,15 +127,15 @@ func (c *crashPlanner) drawVictim(step Step) Targets {
 // leadingRole returns the position of the role that the step hits if it aims at the leader. It returns -1 if that is not
 // certain, or if the step cannot aim there.
 func (c *crashPlanner) leadingRole(step Step) int {
-	candidates := c.view().leaderNodes()
+	candidates := c.View().LeaderNodes()
 	switch {
-	case c.knowsLeader():
+	case c.KnowsLeader():
 	case step.Scene == "":
 		return -1
 	default: // the harness guesses the leader of a scene among these
 		candidates = c.roles.ClientNodes()
 	}
-	return slices.IndexFunc(c.roles, func(r cluster.Role) bool { return len(otherNodes(candidates, r.Nodes)) == 0 })
+	return slices.IndexFunc(c.roles, func(r cluster.Role) bool { return len(OtherNodes(candidates, r.Nodes)) == 0 })
 }
 
 // describeNames returns symbolic targets that stand for about as many nodes of the same role as the names do. They are
@@ -146,12 +146,12 @@ func (c *crashPlanner) describeNames(names []history.NodeID) Targets {
 	}
 
 	role, _ := c.roles.Of(names[0])
-	switch count := len(role.Nodes) - len(otherNodes(role.Nodes, names)); {
+	switch count := len(role.Nodes) - len(OtherNodes(role.Nodes, names)); {
 	case len(names) == len(c.Nodes):
-		return everyNode
+		return Targets{Spec: All}
 	case count == 1:
 		return c.within(role, One)
-	case count <= maxMinority(len(role.Nodes)):
+	case count <= MaxMinority(len(role.Nodes)):
 		return c.within(role, Minority)
 	default:
 		return c.within(role, Majority)

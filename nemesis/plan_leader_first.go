@@ -14,7 +14,7 @@ const aimDrawsMax = 64
 func (p *planner) aimFirst(kind Kind) (Fault, bool) {
 	// While any node keeps its power, its memory can make up for a store that never syncs.
 	if _, isPower := kind.zero.(Power); isPower {
-		return Power{everyNode}, true
+		return Power{Targets{Spec: All}}, true
 	}
 	if !p.knowsLeader {
 		return nil, false
@@ -31,7 +31,7 @@ func (p *planner) aimAtLeader(kind Kind) (Fault, bool) {
 	// The planner cycles through the variants of a fault, such as the shapes of a partition, so that each
 	// variant gets used. Most of the faults that we generate below are thrown away, which would make the planner
 	// skip their variants. So generate them with a separate cycle, and leave the planner's own position alone.
-	draws := Draws{Rand: p.draws.Rand, Nodes: p.draws.Nodes, cycles: map[string][]int{}}
+	draws := Draws{Rand: p.draws.Rand, Nodes: p.draws.Nodes}
 	for range aimDrawsMax {
 		fault := kind.Draw(&draws)
 		if p.needsLeader(fault) {
@@ -41,7 +41,7 @@ func (p *planner) aimAtLeader(kind Kind) (Fault, bool) {
 	return nil, false
 }
 
-// needsLeader reports whether choosing f's targets requires knowing the leader.
+// NeedsLeader reports whether choosing f's targets requires knowing the leader.
 func (p *planner) needsLeader(f Fault) bool {
 	_, err := f.Bind(p.view)
 	return errors.Is(err, ErrNoLeader)

@@ -63,7 +63,7 @@ func TestPlanFollowsProfile(t *testing.T) {
 		require.Equal(t, s, s.Sorted())
 		seen := map[string]bool{}
 		for _, step := range s {
-			require.GreaterOrEqual(t, step.At, min(2*time.Second, p.Duration/10)-planRounding, "warm-up")
+			require.GreaterOrEqual(t, step.At, min(2*time.Second, p.Duration/10)-TimePrecision, "warm-up")
 			require.Equal(t, !step.Fault.Damage().Momentary, step.For > 0)
 			require.LessOrEqual(t, step.At+step.For, p.Duration)
 			seen[step.Fault.Kind()] = true
@@ -95,7 +95,7 @@ func requireConsistent(t require.TestingT, p Profile, s Schedule, leader history
 	var force Schedule
 	for _, step := range s {
 		v := View{Nodes: p.Nodes, Leader: leader, Rand: rand.New(rand.NewPCG(1, 1))}
-		force = slices.DeleteFunc(force, func(f Step) bool { return f.end() <= step.At })
+		force = slices.DeleteFunc(force, func(f Step) bool { return f.End() <= step.At })
 		for _, f := range force {
 			require.NotEqual(t, f.Fault.Kind(), step.Fault.Kind())
 			v.Held = append(v.Held, f.Fault.Damage())
@@ -162,7 +162,7 @@ func TestAMinuteHasSeveralFaultsOfEachKindAndShape(t *testing.T) {
 			if hitsLeader(step.Fault) {
 				leaders++
 			}
-			if i > 0 && s[i-1].end() > step.At {
+			if i > 0 && s[i-1].End() > step.At {
 				overlaps++
 			}
 			if f, ok := step.Fault.(Partition); ok {
@@ -249,7 +249,7 @@ func TestFaultsOverlapNonStoppingFaults(t *testing.T) {
 	for seed := range uint64(100) {
 		s := plan(t, seed, p)
 		for i, step := range s[1:] {
-			if before := s[i]; before.end() > step.At {
+			if before := s[i]; before.End() > step.At {
 				beside[before.Fault.Kind()]++
 			}
 		}
@@ -290,8 +290,18 @@ func TestLeaderFirstAimsEveryKindAtTheLeader(t *testing.T) {
 			_, err := step.Fault.Bind(View{Nodes: p.Nodes, Rand: rand.New(rand.NewPCG(0, 0))})
 			require.ErrorIs(t, err, ErrNoLeader, "seed %d: %s", seed, step.Fault)
 			if i > 0 {
-				require.Greater(t, step.At, s[i-1].end(), "seed %d: the leader may still be held", seed)
+				require.Greater(t, step.At, s[i-1].End(), "seed %d: the leader may still be held", seed)
 			}
 		}
+	}
+}
+
+func TestTheFirstPowerCutHitsAllNodes(t *testing.T) {
+	kinds, err := Kinds().Choose("power")
+	require.NoError(t, err)
+	for seed := range uint64(20) {
+		s, err := Plan(rand.New(rand.NewPCG(seed, 3)), Profile{Nodes: nodes(5), Kinds: kinds, Duration: 10 * time.Second, LeaderFirst: true})
+		require.NoError(t, err)
+		require.Equal(t, nodes(5), HitBy(s[0].Fault))
 	}
 }

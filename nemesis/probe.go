@@ -16,17 +16,17 @@ import (
 // This file confirms that faults really take effect, and really end. A probe observes the cluster independently of
 // Inject and Heal, for example by sending test packets over a link or by asking the operating system about a process.
 
-// Wanted is the state that a probe expects to find: either the fault is in force, or it is healed.
-type Wanted bool
+// FaultState is the state that a probe expects to find: either the fault is in force, or it is healed.
+type FaultState bool
 
 const (
-	InForce Wanted = true
-	Healed  Wanted = false
+	Active FaultState = true
+	Healed FaultState = false
 )
 
-// choose returns its first argument if w is InForce, and its second if w is Healed.
-func (w Wanted) choose(inForce, healed string) string {
-	if w == InForce {
+// choose returns its first argument if w is Active, and its second if w is Healed.
+func (w FaultState) choose(inForce, healed string) string {
+	if w == Active {
 		return inForce
 	}
 	return healed
@@ -39,7 +39,7 @@ type Probed interface {
 	// packets from n1". It fails unless it sees every target node and link in the wanted state.
 	//
 	// A fault with no duration, such as a clock jump, is probed right after Inject.
-	Probe(ctx context.Context, c cluster.Cluster, want Wanted) (saw string, err error)
+	Probe(ctx context.Context, c cluster.Cluster, want FaultState) (saw string, err error)
 }
 
 // probeProcesses checks with the operating system that the nodes' processes are in the wanted state.
@@ -84,7 +84,7 @@ func inspect(ctx context.Context, c cluster.Cluster, n history.NodeID) (cluster.
 // text as the expected result.
 func probeLinks(
 	ctx context.Context, c cluster.Cluster, links []cluster.Link, t cluster.LinkTest,
-	matches func(cluster.LinkResult) bool, want Wanted, text string,
+	matches func(cluster.LinkResult) bool, want FaultState, text string,
 ) (string, error) {
 	if len(links) == 0 {
 		return "", ErrUnbound
@@ -102,7 +102,7 @@ func probeLinks(
 	// packets would then be affected, but the nodes' own traffic would not. So the probe must fail if there is
 	// such a connection.
 	for _, r := range results {
-		if want == InForce && r.Around != "" {
+		if want == Active && r.Around != "" {
 			return "", &BypassError{Link: r.Link, Around: r.Around}
 		}
 	}
@@ -131,7 +131,7 @@ func (e *BypassError) Unwrap() error { return ErrProbeMismatch }
 // disk. It returns a description, and true if the disk is faulty.
 func probeDisks(
 	ctx context.Context, c cluster.Cluster, nodes []history.NodeID,
-	look func(cluster.DiskTester, history.NodeID) (string, bool, error), want Wanted,
+	look func(cluster.DiskTester, history.NodeID) (string, bool, error), want FaultState,
 ) (string, error) {
 	disks, err := cluster.As[cluster.DiskTester](c)
 	if err != nil {
@@ -254,7 +254,7 @@ const maxProbes = 10
 
 // Confirm checks that f has taken effect or has been healed, depending on want. It tries up to maxProbes
 // times. A fault that does not implement Probed always passes.
-func Confirm(ctx context.Context, c cluster.Cluster, f Fault, want Wanted) (saw string, err error) {
+func Confirm(ctx context.Context, c cluster.Cluster, f Fault, want FaultState) (saw string, err error) {
 	switch probed := f.(type) {
 	case stacked:
 		saw, err = probed.confirm(ctx, c, want)

@@ -43,7 +43,7 @@ func (s stacked) showsOn(g linkGroup) bool {
 	// A limit above the present one changes nothing, and a reset needs a way back.
 	changesLinks := addTraffic(g.below.traffic, s.own.shaping) != g.below.traffic
 	hasWayBack := !g.back.mayBeSilent() || g.back.traffic.Reset
-	return changesLinks && hasWayBack && len(s.checksOn(g, InForce)) > 0
+	return changesLinks && hasWayBack && len(s.checksOn(g, Active)) > 0
 }
 
 // mayBeSilent reports whether a probe may hear no packet at all on a link with these faults.
@@ -51,8 +51,8 @@ func (l linkFaults) mayBeSilent() bool { return l.isCut || maySilence(l.traffic)
 
 // A linkCheck looks for one effect on one group of links.
 type linkCheck struct {
-	probe  func(context.Context, cluster.Cluster, Wanted) (string, error)
-	want   Wanted
+	probe  func(context.Context, cluster.Cluster, FaultState) (string, error)
+	want   FaultState
 	tester patientTester
 }
 
@@ -62,7 +62,7 @@ func (k linkCheck) run(ctx context.Context, c cluster.Cluster) (string, error) {
 }
 
 // Probe runs each of the fault's checks once.
-func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (s stacked) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	return probeEach(s.checks(want), func(k linkCheck) (string, error) { return k.run(ctx, c) })
 }
 
@@ -73,7 +73,7 @@ func (g linkGroup) isSlow() bool { return longestDelay(g.below.traffic) > time.S
 //
 // The schedule waits for it, so a distant node would prolong every fault on its links. Slow links are therefore left to
 // the periodic probes, which nothing waits for, unless the fault shows on no others.
-func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	if fast := slices.DeleteFunc(slices.Clone(s.groups), linkGroup.isSlow); slices.ContainsFunc(fast, s.showsOn) {
 		s.groups = fast
 	}
@@ -88,7 +88,7 @@ func (s stacked) confirm(ctx context.Context, c cluster.Cluster, want Wanted) (s
 }
 
 // checks returns the checks that tell the wanted state of the fault from the other one.
-func (s stacked) checks(want Wanted) (all []linkCheck) {
+func (s stacked) checks(want FaultState) (all []linkCheck) {
 	for _, g := range s.groups {
 		if g.below.mayBeSilent() {
 			continue
@@ -104,8 +104,8 @@ func (s stacked) checks(want Wanted) (all []linkCheck) {
 }
 
 // checksOn returns the probes for one group of links, each with the state that it wants.
-func (s stacked) checksOn(g linkGroup, want Wanted) (all []linkCheck) {
-	add := func(want Wanted, effects ...Probed) {
+func (s stacked) checksOn(g linkGroup, want FaultState) (all []linkCheck) {
+	add := func(want FaultState, effects ...Probed) {
 		for _, effect := range effects {
 			all = append(all, linkCheck{probe: effect.Probe, want: want})
 		}
@@ -118,15 +118,15 @@ func (s stacked) checksOn(g linkGroup, want Wanted) (all []linkCheck) {
 	own, below := s.own.shaping, g.below.traffic
 	sum := addTraffic(below, own)
 	links := Route{boundLinks: g.links, healthy: s.own.healthy}
-	if want == InForce {
+	if want == Active {
 		visible := measurable(sum, own)
 		if below.Bandwidth > 0 && sum.Jitter > latencyNoise {
 			visible.Bandwidth = 0 // jitter blurs the difference between two limits
 		}
-		add(InForce, effectsOf(visible, links)...)
+		add(Active, effectsOf(visible, links)...)
 	} else {
 		add(Healed, effectsOf(distinctEffects(own, below), links)...)
-		add(InForce, effectsOf(measurable(below, own), links)...)
+		add(Active, effectsOf(measurable(below, own), links)...)
 	}
 
 	// Whatever the other faults resemble, they let some packets through.
@@ -263,7 +263,7 @@ func effectsOf(t cluster.Traffic, r Route) []Probed {
 
 // addedShareChecks returns a check for each effect that below has on some share of the packets, and sum on a clearly
 // larger one. It is no use to look whether any packet is affected, so the check counts them.
-func addedShareChecks(links []cluster.Link, below, sum cluster.Traffic, want Wanted) (all []linkCheck) {
+func addedShareChecks(links []cluster.Link, below, sum cluster.Traffic, want FaultState) (all []linkCheck) {
 	withoutLoss, withoutCorruption := sum, sum
 	withoutLoss.Loss, withoutCorruption.Corrupt = 0, 0
 
@@ -286,7 +286,7 @@ func addedShareChecks(links []cluster.Link, below, sum cluster.Traffic, want Wan
 		test := cluster.LinkTest{Packets: (400 / gap) * (400 / gap), Wait: probeWait}
 		threshold := share.low + gap/2
 		text := fmt.Sprintf("over %d%% of packets that %s: %t", threshold, facts.packets, want)
-		probe := func(ctx context.Context, c cluster.Cluster, want Wanted) (string, error) {
+		probe := func(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 			return probeLinks(ctx, c, links, test, func(r cluster.LinkResult) bool {
 				return (100*facts.count(r) > threshold*r.Sent) == bool(want)
 			}, want, text)
@@ -297,7 +297,7 @@ func addedShareChecks(links []cluster.Link, below, sum cluster.Traffic, want Wan
 }
 
 // tester returns the tester for the group's links, on which a fault with the shaping own is in the wanted state.
-func (g linkGroup) tester(own cluster.Traffic, want Wanted) patientTester {
+func (g linkGroup) tester(own cluster.Traffic, want FaultState) patientTester {
 	below := g.below.traffic
 	sum := addTraffic(below, own)
 	switch {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // This file handles fault targets in a cluster whose nodes have roles. A role is a group of nodes that do the
@@ -15,9 +16,9 @@ import (
 // etcd", which selects a majority of the etcd nodes.
 func (s Spec) Of(role string) Spec { return s + " of " + Spec(role) }
 
-// cutRole splits a target such as "majority of etcd" into the selector "majority" and the name of a group of
+// CutRole splits a target such as "majority of etcd" into the selector "majority" and the name of a group of
 // nodes, "etcd". For a plain target such as "majority", it returns s and "". It is the inverse of Spec.Of.
-func (s Spec) cutRole() (within Spec, role string) {
+func (s Spec) CutRole() (within Spec, role string) {
 	before, role, found := strings.Cut(string(s), " of ")
 	if !found || !nodeName.MatchString(role) {
 		return s, ""
@@ -25,9 +26,9 @@ func (s Spec) cutRole() (within Spec, role string) {
 	return Spec(before), role
 }
 
-// needsLeader reports whether s is defined in terms of the leader.
-func (s Spec) needsLeader() bool {
-	if _, group := s.count(); group == countedFollowers {
+// NeedsLeader reports whether s is defined in terms of the leader.
+func (s Spec) NeedsLeader() bool {
+	if _, group := s.Count(); group == CountedFollowers {
 		return true
 	}
 	return slices.Contains([]Spec{Leader, Follower, Followers, FollowersButOne, LeaderAndFollower, LeaderInMinority}, s)
@@ -39,24 +40,24 @@ type roleError struct{ text string }
 
 func (e *roleError) Error() string { return e.text }
 
-// candidates returns the nodes from which a fault may pick its targets. s says how the targets are picked, such
+// Candidates returns the nodes from which a fault may pick its targets. s says how the targets are picked, such
 // as "majority" or "leader". If role is not empty, it restricts the choice to a named group of nodes, such as
 // "etcd".
-func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
+func (v View) Candidates(s Spec, role string) ([]history.NodeID, error) {
 	if role == "" {
-		switch count, _ := s.count(); {
-		case s.needsLeader():
-			return v.leaderNodes(), nil
+		switch count, _ := s.Count(); {
+		case s.NeedsLeader():
+			return v.LeaderNodes(), nil
 		case s == One || s == Some || s == All || count > 0:
 			return v.Nodes, nil
 		default:
-			return v.voters(), nil
+			return v.Voters(), nil
 		}
 	}
 	var names []string
 	for _, r := range v.Roles.For(v.Nodes) {
 		switch {
-		case r.Name == role && s.needsLeader() && !r.Leader:
+		case r.Name == role && s.NeedsLeader() && !r.Leader:
 			return nil, &roleError{fmt.Sprintf("the role %s has no leader that Senkei knows of: "+
 				"aim at %q or %q", role, One.Of(role), Majority.Of(role))}
 		case r.Name == role:
@@ -68,11 +69,11 @@ func (v View) candidates(s Spec, role string) ([]history.NodeID, error) {
 	if len(names) == 0 {
 		return nil, &roleError{fmt.Sprintf("the nodes have no roles: write %s", s)}
 	}
-	return nil, &roleError{fmt.Sprintf("unknown role %q; the roles are %s", role, joinNames(names))}
+	return nil, &roleError{fmt.Sprintf("unknown role %q; the roles are %s", role, textfmt.JoinCommas(names))}
 }
 
-// voters returns the nodes that count toward a "minority" or a "majority".
-func (v View) voters() []history.NodeID {
+// Voters returns the nodes that count toward a "minority" or a "majority".
+func (v View) Voters() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
 	// In a cluster with several groups of nodes, such as proxies and etcd servers, a majority is of interest
 	// only within a group that needs a quorum. If there are several such groups, use the one that is listed
@@ -83,16 +84,12 @@ func (v View) voters() []history.NodeID {
 	return roles.ClientNodes()
 }
 
-// leaderNodes returns the nodes that can become leader. Callers need a node to stand in for the leader even if
+// LeaderNodes returns the nodes that can become leader. Callers need a node to stand in for the leader even if
 // the store has no leader. So for such a store, it returns the nodes that serve clients.
-func (v View) leaderNodes() []history.NodeID {
+func (v View) LeaderNodes() []history.NodeID {
 	roles := v.Roles.For(v.Nodes)
 	if nodes := roles.LeaderNodes(); len(nodes) > 0 {
 		return nodes
 	}
 	return roles.ClientNodes()
 }
-
-// view returns the cluster as the planner first sees it: no fault is in force, and the leader is
-// unknown.
-func (p Profile) view() View { return View{Nodes: p.Nodes, Roles: p.Roles} }

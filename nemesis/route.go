@@ -10,6 +10,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // Route selects the links that a fault affects. It either names nodes, whose links are then affected, or lists
@@ -51,7 +52,8 @@ const (
 	Rest Part = "rest"
 )
 
-var parts = []Part{Half, Rest}
+// Parts lists the valid values of a [Part].
+var Parts = []Part{Half, Rest}
 
 // describeRouted is like [Describe], but for a fault that acts on network links, such as Delay or Loss. All
 // these faults have the same parameters for selecting links (see [Route]), so describeRouted adds the
@@ -60,9 +62,9 @@ func describeRouted[F Fault](k Kind) Kind {
 	k.NodesMin, k.TooFew = 2, errNoLinks.Error()
 	k.Parameters = append([]Parameter{
 		{"targets", "the nodes whose links suffer", TargetsParameter(AnySpec...).Range},
-		{"direction", "only packets that the targets send (out) or receive (in); default both", joinNames(directions)},
+		{"direction", "only packets that the targets send (out) or receive (in); default both", textfmt.JoinCommas(Directions)},
 		{"part", "only the links to half of the other nodes, or to the rest, which are not yet shaped; default all",
-			joinNames(parts)},
+			textfmt.JoinCommas(Parts)},
 		{"links", "the affected links, instead of targets", "a list such as [n1>n2, n2>n1]"},
 		{"on-top", "add to other faults on the same links; steps that overlap imply it", "true"},
 	}, k.Parameters...)
@@ -148,7 +150,7 @@ func (r Route) bind(v View) (Route, error) {
 // selectLinks returns the subset of r's links that p selects. The caller must already have resolved r's targets
 // to node names, and filled in r.boundLinks.
 func (p Part) selectLinks(r Route, v View) []cluster.Link {
-	far := otherNodes(v.Nodes, r.Targets.Names)
+	far := OtherNodes(v.Nodes, r.Targets.Names)
 	if p == Half {
 		v.Rand.Shuffle(len(far), func(i, j int) { far[i], far[j] = far[j], far[i] })
 		far = far[:len(far)/2]
@@ -200,11 +202,11 @@ func (r Route) Check() error {
 	switch {
 	case len(r.Links) > 0 && byTargets:
 		return errors.New("links take the place of targets, direction and part: give one or the other")
-	case r.Part != "" && !slices.Contains(parts, r.Part):
+	case r.Part != "" && !slices.Contains(Parts, r.Part):
 		return fmt.Errorf("part %.40q is neither half nor rest", r.Part)
 	case len(r.Links) > 0:
 		return checkLinks(r.Links)
-	case r.Direction != "" && !slices.Contains(directions, r.Direction):
+	case r.Direction != "" && !slices.Contains(Directions, r.Direction):
 		return fmt.Errorf("direction %.40q is neither out nor in", r.Direction)
 	}
 	return r.Targets.Check()

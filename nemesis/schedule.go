@@ -7,18 +7,14 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/token"
 
 	"senkei/harness/cluster"
-	"senkei/internal/base/schema"
-	"senkei/internal/base/yamlread"
+	"senkei/nemesis/internal/stepyaml"
 )
 
 // This file reads, validates and writes schedule files; step.go handles the individual steps. Users write
@@ -72,7 +68,7 @@ func (s Step) AmongRoles(roles cluster.Roles) error {
 		return nil
 	}
 	v := View{Nodes: roles.Nodes(), Roles: roles, Rand: rand.New(rand.NewPCG(0, 0))}
-	v.Leader = v.leaderNodes()[0]
+	v.Leader = v.LeaderNodes()[0]
 	_, err := s.Fault.Bind(v)
 	if unknown, ok := errors.AsType[*UnknownNodeError](err); ok {
 		return fmt.Errorf("%s: %w", s.Fault, unknown)
@@ -101,19 +97,20 @@ func (s Step) NeedsLeader(roles cluster.Roles) bool {
 //   - the step, or its last repetition, would not start before the run ends, or
 //   - the fault is too short to have an effect.
 func (s Step) Before(end time.Duration) error {
-	if err := s.checkDuration(); err != nil {
+	if err := s.CheckDuration(); err != nil {
 		return err
 	}
-	if at := s.lastStart(); len(s.After) == 0 && at >= end {
+	if at := s.LastStart(); len(s.After) == 0 && at >= end {
 		return fmt.Errorf(
 			"at: it would begin at %s, but the run ends after %s: begin earlier, or give the run more time", at, end)
 	}
 	return nil
 }
 
-func (s Step) checkDuration() error {
-	if s.Fault != nil && s.For < minFaultDuration && !s.Fault.Damage().Momentary {
-		return fmt.Errorf("for: %s has no effect in %v: give it %v or more", s.Fault, s.For, minFaultDuration)
+// CheckDuration returns an error if the fault is too short to have an effect.
+func (s Step) CheckDuration() error {
+	if s.Fault != nil && s.For < FaultDurationMin && !s.Fault.Damage().Momentary {
+		return fmt.Errorf("for: %s has no effect in %v: give it %v or more", s.Fault, s.For, FaultDurationMin)
 	}
 	return nil
 }
@@ -129,15 +126,13 @@ func (s Schedule) Kinds() []string {
 	return kinds
 }
 
-// minFaultDuration is the minimum duration of a fault. A shorter one would hit hardly any request.
-const minFaultDuration = time.Millisecond
+// FaultDurationMin is the minimum duration of a fault. A shorter one would hit hardly any request.
+const FaultDurationMin = time.Millisecond
 
-const (
-	scheduleBytesMax = 1 << 20
-	stepsMax         = 10_000
-)
+// StepsMax is the largest number of steps in a schedule.
+const StepsMax = stepyaml.StepsMax
 
-// ReadSchedule reads a schedule in the exact form that WriteSchedule writes; [Profile.ReadSchedule] accepts more.
+// ReadSchedule reads a schedule in the exact form that WriteSchedule writes; [senkei/nemesis/schedulefile.Read] accepts more.
 // A schedule is a YAML list of steps such as
 //
 //   - {at: 3s, for: 2s, fault: kill, targets: leader}
@@ -147,7 +142,7 @@ const (
 //
 // An error in a step is reported with its line and column, and with advice on how to fix it.
 func ReadSchedule(r io.Reader, kinds Table, checks ...func(Step) error) (Schedule, error) {
-	text, err := kinds.readText(r)
+	text, err := stepyaml.ReadText(r, kinds.ExampleStep())
 	if err != nil {
 		return nil, fmt.Errorf("read schedule: %w", err)
 	}
@@ -158,90 +153,20 @@ func ReadSchedule(r io.Reader, kinds Table, checks ...func(Step) error) (Schedul
 	return s, nil
 }
 
-func (t Table) readText(r io.Reader) (string, error) {
-	text, err := io.ReadAll(io.LimitReader(r, scheduleBytesMax+1))
-	if err != nil {
-		return "", err
-	}
-	if len(text) > scheduleBytesMax {
-		return "", fmt.Errorf("it is longer than %d bytes: shorten it", scheduleBytesMax)
-	}
-	text, err = schema.Text(text)
-	if err != nil {
-		return "", fmt.Errorf("%w: write a list of steps like - %s, or [] for no faults", err, t.example())
-	}
-	return string(text), nil
-}
-
-var tabIndent = regexp.MustCompile(`(?m)^ *\t`)
-
-// parseList returns the YAML of each step. The list may stand under a key, such as "steps".
-func (t Table) parseList(text string) ([]ast.Node, error) {
-	file, err := yamlread.Parse(text, scheduleLimits)
-	if exceeded, ok := errors.AsType[*yamlread.LimitError](err); ok {
-		return nil, explainLimit(exceeded)
-	}
-	if err != nil && tabIndent.MatchString(text) {
-		return nil, fmt.Errorf("%w; indent with spaces, not tabs", withPosition(err, nil, ""))
-	}
-	if err != nil {
-		return nil, withPosition(err, nil, "")
-	}
-	if len(file.Docs) != 1 {
-		return nil, fmt.Errorf("it holds %d YAML documents: put all steps into one list", len(file.Docs))
-	}
-	body, err := unwrapList(file.Docs[0].Body)
-	if err != nil {
-		return nil, err
-	}
-	list, ok := body.(*ast.SequenceNode)
-	if !ok {
-		return nil, fmt.Errorf("it is not a list of steps: write a list of steps like - %s, or [] for no faults",
-			t.example())
-	}
-	if len(list.Values) > stepsMax {
-		return nil, fmt.Errorf("%d steps are more than the %d that a schedule may have", len(list.Values), stepsMax)
-	}
-	return list.Values, nil
-}
-
-// unwrapList returns the value of a field such as "steps", or else body itself. Only remarks may stand beside that field.
-func unwrapList(body ast.Node) (ast.Node, error) {
-	top, ok := body.(*ast.MappingNode)
-	if !ok {
-		return body, nil
-	}
-	list := slices.IndexFunc(top.Values, func(f *ast.MappingValueNode) bool {
-		return slices.Contains(listFields, f.Key.GetToken().Value) && f.Value.Type() == ast.SequenceType
-	})
-	if list < 0 {
-		return body, nil
-	}
-
-	for i, f := range top.Values {
-		name := f.Key.GetToken().Value
-		if i != list && !slices.Contains(remarkFields, name) {
-			err := fmt.Errorf("%.40q cannot stand beside the steps: omit it, and set up the run with flags, such as --time 20s", name)
-			return nil, withPosition(err, f.Key, "")
-		}
-	}
-	return top.Values[list].Value, nil
-}
-
 func (t Table) parse(text string, checks ...func(Step) error) (Schedule, error) {
-	nodes, err := t.parseList(text)
+	nodes, err := stepyaml.ParseList(text, t.ExampleStep())
 	if err != nil {
 		return nil, err
 	}
 	s := make(Schedule, 0, len(nodes))
 	for _, n := range nodes {
-		step, err := t.step(n)
+		step, err := t.DecodeStep(n)
 		if err != nil {
 			return nil, err
 		}
-		for _, check := range append(checks, s.checkDependencies) {
+		for _, check := range append(checks, s.CheckDependencies) {
 			if err := check(step); err != nil {
-				return nil, withPosition(err, n, "")
+				return nil, stepyaml.WithPosition(err, n, "")
 			}
 		}
 		s = append(s, step)
@@ -249,10 +174,10 @@ func (t Table) parse(text string, checks ...func(Step) error) (Schedule, error) 
 	return s, nil
 }
 
-// checkDependencies validates a step that is about to be appended to s. The step may wait only for steps that
+// CheckDependencies validates a step that is about to be appended to s. The step may wait only for steps that
 // are already in s, because waiting for a later step could deadlock. It also may not wait for a step that has
 // no fault.
-func (s Schedule) checkDependencies(next Step) error {
+func (s Schedule) CheckDependencies(next Step) error {
 	for _, e := range next.After {
 		switch n := e.Step(); {
 		case n > len(s):
@@ -264,18 +189,19 @@ func (s Schedule) checkDependencies(next Step) error {
 	return nil
 }
 
-func (t Table) step(n ast.Node) (Step, error) {
+// DecodeStep reads one step from its YAML, in the exact form that [WriteSchedule] writes.
+func (t Table) DecodeStep(n ast.Node) (Step, error) {
 	var which struct {
 		Fault  string `yaml:"fault"`
 		Expect any    `yaml:"expect"`
 	}
 	if err := yaml.NodeToValue(n, &which); err != nil {
-		return Step{}, withPosition(err, n, t.example())
+		return Step{}, stepyaml.WithPosition(err, n, t.ExampleStep())
 	}
 	if which.Fault == "" && which.Expect != nil {
 		step, err := readExpectation(n)
 		if err != nil {
-			return Step{}, withPosition(err, n, expectationExample)
+			return Step{}, stepyaml.WithPosition(err, n, expectationExample)
 		}
 		return step, nil
 	}
@@ -284,21 +210,21 @@ func (t Table) step(n ast.Node) (Step, error) {
 		return readPlaceholder(n)
 	}
 	if err != nil {
-		return Step{}, withPosition(err, n, "")
+		return Step{}, stepyaml.WithPosition(err, n, "")
 	}
 	step, err := k.read(n)
 	if err != nil {
-		return Step{}, withPosition(err, n, k.Example)
+		return Step{}, stepyaml.WithPosition(err, n, k.Example)
 	}
-	if err := step.checkTrigger(); err != nil {
-		return Step{}, withPosition(err, n, "")
+	if err := step.CheckTrigger(); err != nil {
+		return Step{}, stepyaml.WithPosition(err, n, "")
 	}
 	return step, nil
 }
 
-// example returns the text of a valid step, to show in an error message. It is for errors that
+// ExampleStep returns the text of a valid step, to show in an error message. It is for errors that
 // concern no particular kind of fault. An error about one kind shows that kind's Kind.Example instead.
-func (t Table) example() string {
+func (t Table) ExampleStep() string {
 	if len(t) == 0 {
 		return expectationExample
 	}
@@ -320,69 +246,4 @@ func WriteSchedule(w io.Writer, s Schedule) error {
 	}
 	_, err := w.Write(text.Bytes())
 	return err
-}
-
-// scheduleLimits are limits that no valid schedule exceeds.
-var scheduleLimits = yamlread.Limits{Brackets: 4, Fields: 32, Plain: true}
-
-// explainLimit words a text's excess over scheduleLimits.
-func explainLimit(exceeded *yamlread.LimitError) error {
-	switch at := exceeded.Token; exceeded.Excess {
-	case yamlread.NotPlain:
-		return fmt.Errorf("line %d: %q is YAML that schedules do not support: write the step out", at.Position.Line, at.Value)
-	case yamlread.TooDeep:
-		return fmt.Errorf("line %d: it is nested deeper than a step: begin each step with a dash in the first column",
-			at.Position.Line)
-	case yamlread.TooManyFields:
-		return fmt.Errorf("line %d: no step has more than %d fields: begin each step with a dash",
-			at.Position.Line, scheduleLimits.Fields)
-	}
-	return exceeded
-}
-
-// withPosition prefixes the message of err with a line and a column. It points at the bad field of the step
-// n, or else at the step itself. An error from the YAML library keeps its own position.
-//
-// example is a valid step to show at the end of the message. It may be empty.
-func withPosition(err error, n ast.Node, example string) error {
-	text, at := messageOf(err), fieldOf(n, err.Error())
-	if fault, ok := errors.AsType[yaml.Error](err); ok && fault.GetToken() != nil {
-		at = fault.GetToken()
-	}
-	if example != "" {
-		text += "; write a step like - " + example
-	}
-	if at == nil {
-		return errors.New(text)
-	}
-	return fmt.Errorf("line %d, column %d: %s", at.Position.Line, at.Position.Column, text)
-}
-
-// messageOf returns the text of err, without the position and the excerpt that the YAML library adds.
-func messageOf(err error) string {
-	if _, mistyped := errors.AsType[*yaml.TypeError](err); mistyped {
-		return "a value is of the wrong type"
-	}
-	if fault, ok := errors.AsType[yaml.Error](err); ok {
-		return fault.GetMessage()
-	}
-	return err.Error()
-}
-
-// fieldOf returns the YAML token that an error message should point at. n is the YAML of one step. By
-// convention, a message starts with the name of the bad field, as in "every: ...". If n has no field of that
-// name, fieldOf returns the token of n itself.
-func fieldOf(n ast.Node, text string) *token.Token {
-	if n == nil {
-		return nil
-	}
-	word, _, _ := strings.Cut(text, " ")
-	if mapping, ok := n.(ast.MapNode); ok {
-		for fields := mapping.MapRange(); fields.Next(); {
-			if key := fields.Key().GetToken(); key != nil && key.Value == strings.Trim(word, `:"`) {
-				return key
-			}
-		}
-	}
-	return n.GetToken()
 }

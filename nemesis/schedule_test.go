@@ -16,6 +16,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/dev/golden"
+	"senkei/nemesis/internal/stepyaml"
 )
 
 func formatSchedule(t require.TestingT, s Schedule) string {
@@ -214,9 +215,9 @@ func TestScheduleErrorsNameLineAndRemedy(t *testing.T) {
 
 func TestAScheduleBeyondItsBoundsIsRefused(t *testing.T) {
 	const step = "- {at: 1s, for: 1s, fault: kill, targets: one}\n"
-	_, err := ReadSchedule(strings.NewReader(strings.Repeat(step, stepsMax+1)), Kinds())
+	_, err := ReadSchedule(strings.NewReader(strings.Repeat(step, StepsMax+1)), Kinds())
 	golden.Says(t, err)
-	_, err = ReadSchedule(strings.NewReader("[]"+strings.Repeat(" ", scheduleBytesMax)), Kinds())
+	_, err = ReadSchedule(strings.NewReader("[]"+strings.Repeat(" ", stepyaml.BytesMax)), Kinds())
 	golden.Says(t, err)
 	_, err = ReadSchedule(strings.NewReader(strings.Repeat("[", 1<<16)), Kinds())
 	golden.Says(t, err)

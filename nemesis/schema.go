@@ -8,8 +8,8 @@ import (
 )
 
 // Schema returns a JSON schema for schedule files that use the fault kinds in t. Editors can use it to check
-// such files.
-func (t Table) Schema() []byte {
+// such files. It also accepts any step whose fault is one of the synonyms.
+func (t Table) Schema(synonyms []string) []byte {
 	of := schema.Special(customSchema)
 	steps := []any{of.Object(reflect.TypeFor[expectationStep]())}
 	for _, k := range t {
@@ -29,7 +29,7 @@ func (t Table) Schema() []byte {
 	// The schema knows only Senkei's own fields, so it leaves a step with another word for its fault unchecked.
 	steps = append(steps, map[string]any{
 		"type": "object", "required": []string{"fault"},
-		"properties": map[string]any{"fault": map[string]any{"enum": faultWords.words()}},
+		"properties": map[string]any{"fault": map[string]any{"enum": synonyms}},
 	})
 	return schema.Document("A schedule of faults, as Senkei reads it", map[string]any{
 		"type": "array", "items": map[string]any{"anyOf": steps},
@@ -48,7 +48,7 @@ func customSchema(t reflect.Type) map[string]any {
 	case reflect.TypeFor[Targets]():
 		return map[string]any{"anyOf": []any{text, map[string]any{"type": "array", "items": text}}}
 	case reflect.TypeFor[Load]():
-		return map[string]any{"enum": loads}
+		return map[string]any{"enum": Loads}
 	case reflect.TypeFor[Link]():
 		return map[string]any{"type": "string", "pattern": "^[^>]+>[^>]+$"}
 	case reflect.TypeFor[Events]():
@@ -67,7 +67,7 @@ func customSchema(t reflect.Type) map[string]any {
 					"properties": map[string]any{
 						"function": map[string]any{"type": "string", "description": "a function of a simulated Go program"},
 						"count": map[string]any{
-							"type": []string{"integer", "string"}, "minimum": 1, "maximum": operationsMax, "pattern": `^\d+-\d+$`,
+							"type": []string{"integer", "string"}, "minimum": 1, "maximum": OperationsMax, "pattern": `^\d+-\d+$`,
 							"description": "the operation in the function to wait for, or a range such as 1-20",
 						},
 					},

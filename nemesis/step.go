@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"senkei/history"
+	"senkei/nemesis/internal/stepyaml"
 )
 
 // Step is one entry of a schedule. It has a fault, the fault's timing, and the expectations that apply while the step
@@ -45,7 +46,7 @@ type Step struct {
 	// BeginBefore is the time from which late repetitions are skipped, counted like At. 0 means no limit.
 	BeginBefore time.Duration
 
-	// Scene is the name of the built-in scene (see [Table.Scenes]) that the step belongs to, or "" for a step
+	// Scene is the name of the built-in scene (see [senkei/nemesis/scenes.List]) that the step belongs to, or "" for a step
 	// that stands alone. Consecutive steps of a scene with the same At form a unit. The harness runs such a unit
 	// as a whole, or skips it if the run is short of time.
 	//
@@ -95,7 +96,9 @@ func (s Step) NeedsStatus() bool {
 	return slices.ContainsFunc(s.After, Event.OfNodes) || slices.ContainsFunc(s.EndsAfter, Event.OfNodes)
 }
 
-func (s Step) end() time.Duration { return s.At + s.For }
+// End returns the time at which the step's first fault is healed. The result is meaningless for a step that waits
+// for events.
+func (s Step) End() time.Duration { return s.At + s.For }
 
 // The Again method reports whether the step should repeat. turns is how many times it has run so far.
 func (s Step) Again(turns int) bool {
@@ -103,9 +106,15 @@ func (s Step) Again(turns int) bool {
 	return unlimited || turns < s.Times
 }
 
-// lastStart returns the time at which the step's last repetition begins, or s.At if s.Times is 0. The result
+// LastStart returns the time at which the step's last repetition begins, or s.At if s.Times is 0. The result
 // is meaningless for a step that waits for events.
-func (s Step) lastStart() time.Duration { return s.At + time.Duration(max(s.Times, 1)-1)*s.Every }
+func (s Step) LastStart() time.Duration { return s.At + time.Duration(max(s.Times, 1)-1)*s.Every }
+
+// CheckTiming returns an error if a schedule file could not give a step the start, duration and repetition of s.
+func (s Step) CheckTiming() error {
+	_, err := timingOf(s).read()
+	return err
+}
 
 // faultStep is a step as written in the file. The fault's fields are inline with the others.
 type faultStep[F Fault] struct {
@@ -162,11 +171,12 @@ func readCompletedFault[F Fault](n ast.Node, complete func(*F)) (Step, error) {
 	return s, nil
 }
 
+// Errors for fields of a step that do not go together.
 var (
-	errRepeatedExpectation = errors.New(
+	ErrRepeatedExpectation = errors.New(
 		"expect: a step without a fault begins at a time, and once: write `at`, or give it a fault")
-	errLoadWithoutFault = errors.New("load: it lasts as long as a fault; give the step one")
-	errTwoStarts        = errors.New("after: a step begins either at a time or after events; omit `at` or `after`")
+	ErrLoadWithoutFault = errors.New("load: it lasts as long as a fault; give the step one")
+	ErrTwoStarts        = errors.New("after: a step begins either at a time or after events; omit `at` or `after`")
 )
 
 // placeholderWord is the "fault" of a step that does nothing. A heal step becomes one once the faults that it ends have
@@ -179,7 +189,7 @@ func readPlaceholder(n ast.Node) (Step, error) {
 		Fault string `yaml:"fault"`
 	}
 	if err := yaml.NodeToValue(n, &r, yaml.Strict()); err != nil {
-		return Step{}, withPosition(err, n, "")
+		return Step{}, stepyaml.WithPosition(err, n, "")
 	}
 	return r.When.read()
 }
@@ -192,10 +202,10 @@ func readExpectation(n ast.Node) (Step, error) {
 	s, err := r.When.read()
 	triggeredOrRepeated := len(s.After) > 0 || s.Times > 0
 	if err == nil && triggeredOrRepeated {
-		err = errRepeatedExpectation
+		err = ErrRepeatedExpectation
 	}
 	if err == nil && s.Load != "" {
-		err = errLoadWithoutFault
+		err = ErrLoadWithoutFault
 	}
 	s.Expect = r.Expect
 	return s, err
@@ -278,14 +288,14 @@ func (t timing) read() (s Step, err error) {
 	s.FixedEnd = t.FixedEnd
 	s.Led, s.Guess, s.Load = t.Led, t.Guess, t.Load
 	s.Triggered = string(t.Triggered)
-	if err := cmp.Or(checkOneOf("load", t.Load, loads), t.EndsAfter.checkEnding()); err != nil {
+	if err := cmp.Or(checkOneOf("load", t.Load, Loads), t.EndsAfter.CheckEnding()); err != nil {
 		return s, err
 	}
 	switch {
 	case t.At != "" && t.After != nil:
-		return s, errTwoStarts
+		return s, ErrTwoStarts
 	case t.After != nil:
-		err = t.After.check()
+		err = t.After.Check()
 	default:
 		s.At, err = readTime("at", t.At)
 	}
@@ -308,8 +318,8 @@ func (t timing) read() (s Step, err error) {
 // range.
 func (t timing) readRepetition(s Step) (_ Step, err error) {
 	switch {
-	case t.Times < 0 || t.Times > stepsMax:
-		return s, fmt.Errorf("times: %d is not 1 to %d", t.Times, stepsMax)
+	case t.Times < 0 || t.Times > StepsMax:
+		return s, fmt.Errorf("times: %d is not 1 to %d", t.Times, StepsMax)
 	case t.After != nil && t.Every != "":
 		return s, errors.New("every: a step with after begins whenever its events happen; omit it")
 	case t.After != nil, t.Times < 2 && t.Every == "":
@@ -325,23 +335,24 @@ func (t timing) readRepetition(s Step) (_ Step, err error) {
 	return s, nil
 }
 
-// timeMax limits both the start time and the duration of a fault.
-const timeMax = 24 * time.Hour
+// TimeMax limits both the start time and the duration of a fault.
+const TimeMax = 24 * time.Hour
 
 func readTime(field, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, fmt.Errorf("%q is missing", field)
 	}
-	d, err := parseTime(text)
+	d, err := ParseTime(text)
 	if err != nil {
 		return 0, fmt.Errorf("%s: %w", field, err)
 	}
-	return d, checkTime(field, d)
+	return d, CheckTime(field, d)
 }
 
-func checkTime(field string, d time.Duration) error {
-	if d < 0 || d > timeMax {
-		return fmt.Errorf("%s: %s is not between 0s and %s", field, d, timeMax)
+// CheckTime returns an error, which names the field, unless d is between 0 and [TimeMax].
+func CheckTime(field string, d time.Duration) error {
+	if d < 0 || d > TimeMax {
+		return fmt.Errorf("%s: %s is not between 0s and %s", field, d, TimeMax)
 	}
 	return nil
 }
@@ -363,12 +374,13 @@ func (d *Duration) UnmarshalYAML(n ast.Node) error {
 	if err := yaml.NodeToValue(n, &text); err != nil {
 		return err
 	}
-	parsed, err := parseTime(text)
+	parsed, err := ParseTime(text)
 	*d = Duration(parsed)
 	return err
 }
 
-func parseTime(text string) (time.Duration, error) {
+// ParseTime parses a time with its unit, such as "250ms".
+func ParseTime(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return 0, fmt.Errorf("%.40q is not a time with its unit, such as 3s or 250ms", text)

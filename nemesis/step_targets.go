@@ -19,15 +19,15 @@ func SameAs(step int) Spec { return Spec(fmt.Sprint(stepSpecPrefix, step)) }
 // butSeparator joins the parts of a Spec such as "follower-but-step-2", which spares the targets of earlier steps.
 const butSeparator = "-but-" + stepSpecPrefix
 
-// half stands for as many followers as make a majority with one more node. It is valid only with [Spec.but].
-const half Spec = "half"
+// HalfOfFollowers stands for as many followers as make a majority with one more node. It is valid only with [Spec.But].
+const HalfOfFollowers Spec = "half"
 
 // FollowerBut returns the Spec for one follower that the given step did not target.
-func FollowerBut(step int) Spec { return Follower.but(step) }
+func FollowerBut(step int) Spec { return Follower.But(step) }
 
-// but restricts s to the nodes that can lead, and that none of the steps targeted, as in "follower-but-step-1-and-4".
+// But restricts s to the nodes that can lead, and that none of the steps targeted, as in "follower-but-step-1-and-4".
 // s must be [Follower], half or [All].
-func (s Spec) but(steps ...int) Spec {
+func (s Spec) But(steps ...int) Spec {
 	numbers := make([]string, len(steps))
 	for i, step := range steps {
 		numbers[i] = strconv.Itoa(step)
@@ -35,16 +35,16 @@ func (s Spec) but(steps ...int) Spec {
 	return s + butSeparator + Spec(strings.Join(numbers, "-and-"))
 }
 
-// beforeBut returns the Spec that [Spec.but] has restricted.
+// beforeBut returns the Spec that [Spec.But] has restricted.
 func (s Spec) beforeBut() Spec {
 	before, _, _ := strings.Cut(string(s), butSeparator)
 	return Spec(before)
 }
 
-// sparedSteps returns the steps of a Spec from [Spec.but], or nil for any other Spec.
-func (s Spec) sparedSteps() []int {
+// SparedSteps returns the steps of a Spec from [Spec.But], or nil for any other Spec.
+func (s Spec) SparedSteps() []int {
 	before, numbers, ok := strings.Cut(string(s), butSeparator)
-	if !ok || !slices.Contains([]Spec{Follower, half, All}, Spec(before)) {
+	if !ok || !slices.Contains([]Spec{Follower, HalfOfFollowers, All}, Spec(before)) {
 		return nil
 	}
 
@@ -59,9 +59,9 @@ func (s Spec) sparedSteps() []int {
 	return steps
 }
 
-// referencedStep parses a Spec such as "step-2", which means "the nodes that step 2 of the schedule hit", and
+// ReferencedStep parses a Spec such as "step-2", which means "the nodes that step 2 of the schedule hit", and
 // returns the step's number. It returns false for any other Spec.
-func (s Spec) referencedStep() (int, bool) {
+func (s Spec) ReferencedStep() (int, bool) {
 	text, ok := strings.CutPrefix(string(s), stepSpecPrefix)
 	step, err := strconv.Atoi(text)
 	return step, ok && err == nil && step > 0

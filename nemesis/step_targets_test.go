@@ -21,18 +21,18 @@ func TestEveryKindRemembersItsTargets(t *testing.T) {
 		require.NoError(t, err)
 
 		for _, s := range steps {
-			if targetsOf(s.Fault).IsZero() {
+			if TargetsOf(s.Fault).IsZero() {
 				require.Empty(t, hitBy(t, s.Fault), "%s", s.Fault)
 				continue
 			}
-			require.Equal(t, []history.NodeID{"n2"}, hitBy(t, withTargets(s.Fault, leader)), "%s", s.Fault)
+			require.Equal(t, []history.NodeID{"n2"}, hitBy(t, WithTargets(s.Fault, leader)), "%s", s.Fault)
 		}
 	}
 }
 
 func TestEveryShapeRemembersItsTargets(t *testing.T) {
 	names := []history.NodeID{"n2", "n4"}
-	for _, shape := range shapes {
+	for _, shape := range Shapes {
 		f := Partition{Shape: shape, Targets: Targets{Names: names}}
 		switch shape {
 		case Halves, Ring:
@@ -46,7 +46,7 @@ func TestEveryShapeRemembersItsTargets(t *testing.T) {
 }
 
 func TestAPartOfARouteRemembersItsTargets(t *testing.T) {
-	for _, part := range parts {
+	for _, part := range Parts {
 		require.Equal(t, []history.NodeID{"n2"}, hitBy(t, Reset{Route{Targets: leader, Part: part}}), part)
 	}
 }

@@ -69,12 +69,12 @@ func (s Step) renumbered(numbers map[int]int) (_ Step, ok bool) {
 
 // renumbered is like [Step.renumbered], for the steps that s refers to.
 func (s Spec) renumbered(numbers map[int]int) (Spec, bool) {
-	if old, refers := s.referencedStep(); refers {
+	if old, refers := s.ReferencedStep(); refers {
 		number, ok := numbers[old]
 		return SameAs(number), ok
 	}
 
-	spared := s.sparedSteps()
+	spared := s.SparedSteps()
 	if len(spared) == 0 {
 		return s, true
 	}
@@ -85,12 +85,12 @@ func (s Spec) renumbered(numbers map[int]int) (Spec, bool) {
 		}
 		spared[i] = number
 	}
-	return s.beforeBut().but(spared...), true
+	return s.beforeBut().But(spared...), true
 }
 
 // Earlier returns s with its start moved forward by the given time, which must be at most s.At.
 func (s Step) Earlier(by time.Duration) Step {
-	if s.Scene != "" && s.After[0] == Event(s.At.String()) { // see scene.appendTo
+	if s.Scene != "" && s.After[0] == Event(s.At.String()) { // the scene begins with a pause until At
 		s.After = slices.Concat(Events{Event((s.At - by).String())}, s.After[1:])
 	}
 	s.At -= by

@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"senkei/history"
+	"senkei/internal/base/textfmt"
 )
 
 // ErrNoLeader means that a fault needs the leader, but no leader is known.
@@ -21,7 +22,7 @@ var ErrNoLeader = errors.New("no leader is known")
 
 // Spec selects a fault's targets by description, such as "leader" or "minority". Bind resolves it to node
 // names. To add a Spec, list it in AnySpec and handle it in Spec.draw. If it depends on the leader, also list
-// it in Spec.needsLeader.
+// it in Spec.NeedsLeader.
 type Spec string
 
 // These constants describe which nodes a fault should hit. They never select a node that another fault has
@@ -71,16 +72,17 @@ func (s Spec) exceedsHalf() bool {
 
 // The groups from which a Spec such as "2-nodes" picks a number of nodes.
 const (
-	countedNodes     = "nodes"
-	countedFollowers = "followers"
+	CountedNodes     = "nodes"
+	CountedFollowers = "followers"
 )
 
-func countedSpec(n int, group string) Spec { return Spec(fmt.Sprint(n, "-", group)) }
+// CountedSpec returns the Spec for n nodes of a group, which is [CountedNodes] or [CountedFollowers].
+func CountedSpec(n int, group string) Spec { return Spec(fmt.Sprint(n, "-", group)) }
 
-// count parses a Spec such as "2-followers". It returns 0 and "" for any other Spec.
-func (s Spec) count() (n int, group string) {
+// Count parses a Spec such as "2-followers". It returns 0 and "" for any other Spec.
+func (s Spec) Count() (n int, group string) {
 	number, group, _ := strings.Cut(string(s), "-")
-	if group != countedNodes && group != countedFollowers {
+	if group != CountedNodes && group != CountedFollowers {
 		return 0, ""
 	}
 	n, err := strconv.Atoi(number)
@@ -103,7 +105,7 @@ func (t Targets) String() string {
 	if t.Spec != "" {
 		return string(t.Spec)
 	}
-	return joinNames(t.Names)
+	return textfmt.JoinCommas(t.Names)
 }
 
 // IsZero reports whether neither Spec nor Names is set.
@@ -135,23 +137,23 @@ func (t *Targets) UnmarshalYAML(n ast.Node) error {
 
 // Check rejects targets that are invalid in any cluster.
 func (t Targets) Check() error {
-	spec, _ := t.Spec.cutRole()
+	spec, _ := t.Spec.CutRole()
 	switch {
 	case t.IsZero():
-		return fmt.Errorf("targets are missing: give a list of nodes, or %s", joinNames(AnySpec))
+		return fmt.Errorf("targets are missing: give a list of nodes, or %s", textfmt.JoinCommas(AnySpec))
 	case t.Spec == "":
-		return checkNames(t.Names)
+		return CheckNodeNames(t.Names)
 	case len(t.Names) > 0:
 		return fmt.Errorf("targets are both %q and names", t.Spec)
 	case t.Spec != Trigger && !slices.Contains(AnySpec, spec):
-		_, repeats := t.Spec.referencedStep()
-		spares := len(t.Spec.sparedSteps()) > 0
-		count, _ := spec.count()
+		_, repeats := t.Spec.ReferencedStep()
+		spares := len(t.Spec.SparedSteps()) > 0
+		count, _ := spec.Count()
 		if repeats || spares || count > 0 {
 			return nil
 		}
 		return fmt.Errorf("targets %.40q are unknown; choose one of %s, step-1, or write nodes as a list, such as [n1]",
-			t.Spec, joinNames(AnySpec))
+			t.Spec, textfmt.JoinCommas(AnySpec))
 	}
 	return nil
 }
@@ -181,14 +183,14 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 	if err := t.Check(); err != nil {
 		return nil, err
 	}
-	if step, ok := t.Spec.referencedStep(); ok {
+	if step, ok := t.Spec.ReferencedStep(); ok {
 		hit, err := v.hitBy(step)
 		if err != nil {
 			return nil, err
 		}
 		return requireFree(v, hit)
 	}
-	if steps := t.Spec.sparedSteps(); len(steps) > 0 {
+	if steps := t.Spec.SparedSteps(); len(steps) > 0 {
 		v.Held = slices.Clone(v.Held)
 		for _, step := range steps {
 			hit, err := v.hitBy(step)
@@ -199,10 +201,10 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 		}
 		switch t.Spec.beforeBut() {
 		case All:
-			v.Nodes = v.leaderNodes()
+			v.Nodes = v.LeaderNodes()
 			return All.draw(v)
-		case half:
-			return Targets{Spec: countedSpec(max(len(v.leaderNodes())/2, 1), countedFollowers)}.choose(v)
+		case HalfOfFollowers:
+			return Targets{Spec: CountedSpec(max(len(v.LeaderNodes())/2, 1), CountedFollowers)}.choose(v)
 		default:
 			return Targets{Spec: Follower}.choose(v)
 		}
@@ -216,12 +218,12 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 	if t.Spec == "" {
 		return requireFree(v, t.Names)
 	}
-	spec, role := t.Spec.cutRole()
-	candidates, err := v.candidates(spec, role)
+	spec, role := t.Spec.CutRole()
+	candidates, err := v.Candidates(spec, role)
 	if err != nil {
 		return nil, err
 	}
-	if spec.needsLeader() && v.Leader == "" {
+	if spec.NeedsLeader() && v.Leader == "" {
 		return nil, ErrNoLeader
 	}
 	v.Nodes = candidates
@@ -236,8 +238,8 @@ func (t Targets) choose(v View) ([]history.NodeID, error) {
 		return requireFree(v, append(follower, v.Leader))
 	case LeaderInMinority:
 		var followers []history.NodeID
-		if count := maxMinority(len(v.Nodes)) - 1; count > 0 {
-			if followers, err = countedSpec(count, countedFollowers).draw(v); err != nil {
+		if count := MaxMinority(len(v.Nodes)) - 1; count > 0 {
+			if followers, err = CountedSpec(count, CountedFollowers).draw(v); err != nil {
 				return nil, err
 			}
 		}
@@ -284,15 +286,15 @@ func (s Spec) draw(v View) ([]history.NodeID, error) {
 	case MinorityThird:
 		most = (nodes - 1) / 3
 	case Follower:
-		free = otherNodes(free, []history.NodeID{v.Leader})
+		free = OtherNodes(free, []history.NodeID{v.Leader})
 	case Followers:
-		free = otherNodes(free, []history.NodeID{v.Leader})
+		free = OtherNodes(free, []history.NodeID{v.Leader})
 		least, most = len(free), len(free)
 	case FollowersButOne:
-		free = otherNodes(free, []history.NodeID{v.Leader})
+		free = OtherNodes(free, []history.NodeID{v.Leader})
 		least, most = len(free)-1, len(free)-1
 	case Minority:
-		most = maxMinority(nodes)
+		most = MaxMinority(nodes)
 	case Majority:
 		least, most = nodes/2+1, nodes/2+1
 	case MajorityOrMore:
@@ -300,12 +302,12 @@ func (s Spec) draw(v View) ([]history.NodeID, error) {
 	case All:
 		least, most = len(free), len(free)
 	default:
-		count, group := s.count()
+		count, group := s.Count()
 		if count == 0 {
 			panic(fmt.Sprintf("nemesis: specification %q", string(s)))
 		}
-		if group == countedFollowers {
-			free = otherNodes(free, []history.NodeID{v.Leader})
+		if group == CountedFollowers {
+			free = OtherNodes(free, []history.NodeID{v.Leader})
 		}
 		least, most = count, count
 	}
@@ -348,7 +350,7 @@ type UnknownNodeError struct {
 }
 
 func (e *UnknownNodeError) Error() string {
-	return fmt.Sprintf("unknown node %q; the nodes are %s", e.Name, joinNames(e.Nodes))
+	return fmt.Sprintf("unknown node %q; the nodes are %s", e.Name, textfmt.JoinCommas(e.Nodes))
 }
 
 // namesMax bounds how many nodes one fault may name.
@@ -357,8 +359,8 @@ const namesMax = 1000
 // nodeName matches a host name, with underscores allowed. None of its characters is special in YAML.
 var nodeName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// checkNames rejects invalid or duplicate node names, and lists longer than namesMax.
-func checkNames(names []history.NodeID) error {
+// CheckNodeNames rejects invalid or duplicate node names, and lists longer than namesMax.
+func CheckNodeNames(names []history.NodeID) error {
 	if len(names) > namesMax {
 		return fmt.Errorf("%d nodes are more than the %d that a fault may name", len(names), namesMax)
 	}
@@ -377,19 +379,9 @@ func checkNames(names []history.NodeID) error {
 // checkOneOf validates an optional field. The value must be empty or one of the values in known.
 func checkOneOf[S ~string](field string, value S, known []S) error {
 	if value != "" && !slices.Contains(known, value) {
-		return fmt.Errorf("%s %.40q is unknown; choose one of %s", field, value, joinNames(known))
+		return fmt.Errorf("%s %.40q is unknown; choose one of %s", field, value, textfmt.JoinCommas(known))
 	}
 	return nil
-}
-
-func joinNames[S ~string](all []S) string { return strings.Join(asStrings(all), ", ") }
-
-func asStrings[S ~string](all []S) []string {
-	texts := make([]string, len(all))
-	for i, s := range all {
-		texts[i] = string(s)
-	}
-	return texts
 }
 
 // HitBy returns the names of f's target nodes. Call it on the result of Fault.Bind. It returns nil if f has
@@ -401,10 +393,11 @@ func HitBy(f Fault) []history.NodeID {
 	if r, ok := f.(routed); ok && r.route().Targets.IsZero() {
 		return r.route().resolved
 	}
-	return targetsOf(f).Names
+	return TargetsOf(f).Names
 }
 
-func targetsOf(f Fault) Targets {
+// TargetsOf returns the field Targets of f, or zero targets if f has no such field.
+func TargetsOf(f Fault) Targets {
 	field := reflect.Indirect(reflect.ValueOf(f)).FieldByName("Targets")
 	if !field.IsValid() {
 		return Targets{}
@@ -413,9 +406,9 @@ func targetsOf(f Fault) Targets {
 	return t
 }
 
-// withTargets returns a copy of f that hits t. It returns f itself if either has no targets.
-func withTargets(f Fault, t Targets) Fault {
-	if t.IsZero() || targetsOf(f).IsZero() {
+// WithTargets returns a copy of f that hits t. It returns f itself if either has no targets.
+func WithTargets(f Fault, t Targets) Fault {
+	if t.IsZero() || TargetsOf(f).IsZero() {
 		return f
 	}
 	own := reflect.New(reflect.TypeOf(f)).Elem()

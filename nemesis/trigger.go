@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"senkei/harness/cluster"
+	"senkei/nemesis/internal/stepyaml"
 )
 
 // This file defines the events that one node causes: it logs a line, or reaches a function. That node is the step's trigger.
@@ -32,7 +33,8 @@ const (
 	patternBytesMax = 1000
 	// functionBytesMax is the longest name that a simulation can look for.
 	functionBytesMax = 256
-	operationsMax    = 1_000_000_000
+	// OperationsMax is the highest count of an event in a function; see [InFunction].
+	OperationsMax = 1_000_000_000
 )
 
 // Logged returns the event that occurs when a node logs a line in which the regular expression finds a match.
@@ -82,14 +84,14 @@ func (e Event) capability() cluster.Capability {
 	return ""
 }
 
-// checkTrigger validates an event that has a trigger.
+// CheckTrigger validates an event that has a trigger.
 func (e Event) checkTrigger() error {
 	if pattern, ok := e.Log(); ok {
 		return checkPattern(pattern)
 	}
 	name, count, _ := e.Function()
-	if count < 1 || count > operationsMax {
-		return fmt.Errorf("count: %d is not 1 to %d", count, operationsMax)
+	if count < 1 || count > OperationsMax {
+		return fmt.Errorf("count: %d is not 1 to %d", count, OperationsMax)
 	}
 	return checkFunctionName(name)
 }
@@ -124,9 +126,9 @@ func isPrintable(text string) bool {
 	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// checkTrigger returns an error if the step aims at a trigger, but waits for no event that has one.
-func (s Step) checkTrigger() error {
-	if s.Fault == nil || targetsOf(s.Fault).Spec != Trigger || slices.ContainsFunc(s.After, Event.HasTrigger) {
+// CheckTrigger returns an error if the step aims at a trigger, but waits for no event that has one.
+func (s Step) CheckTrigger() error {
+	if s.Fault == nil || TargetsOf(s.Fault).Spec != Trigger || slices.ContainsFunc(s.After, Event.HasTrigger) {
 		return nil
 	}
 	return errNoTrigger
@@ -155,18 +157,18 @@ func (s Schedule) Functions() []string {
 	return names
 }
 
-// readTriggerEvent reads a mapping such as {log: "sending snapshot"} or {function: Compact, count: 3}.
-func readTriggerEvent(fields yaml.MapSlice) (Event, error) {
+// ReadTriggerEvent reads a mapping such as {log: "sending snapshot"} or {function: Compact, count: 3}.
+func ReadTriggerEvent(fields yaml.MapSlice) (Event, error) {
 	texts := map[string]string{}
 	for _, f := range fields {
-		name := textOf(f.Key)
+		name := stepyaml.Text(f.Key)
 		if name != "log" && name != "function" && name != "count" {
 			return "", fmt.Errorf("after: an event has no field %.40q; %s", name, triggerEventAdvice)
 		}
 		if _, isText := f.Value.(string); !isText && name != "count" {
 			return "", fmt.Errorf("after: %s takes a text: put it in quotes", name)
 		}
-		texts[name] = textOf(f.Value)
+		texts[name] = stepyaml.Text(f.Value)
 	}
 
 	pattern, hasLog := texts["log"]
@@ -190,7 +192,7 @@ func readTriggerEvent(fields yaml.MapSlice) (Event, error) {
 	}
 	count, err := strconv.Atoi(number)
 	if err != nil || count < 1 {
-		return "", fmt.Errorf("after: count: %.40q is not 1 to %d", number, operationsMax)
+		return "", fmt.Errorf("after: count: %.40q is not 1 to %d", number, OperationsMax)
 	}
 	return InFunction(name, count), nil
 }

@@ -13,70 +13,6 @@ import (
 	"senkei/history"
 )
 
-func TestAStepWaitsForALogLineOrAFunction(t *testing.T) {
-	want := Schedule{
-		{After: Events{Logged("sending (a )?snapshot")}, For: time.Second, Fault: Kill{Targets{Spec: Trigger}}},
-		{After: Events{"5s", InFunction("store.Compact", 3)}, For: time.Second, Times: 2, Fault: Power{Targets{Spec: Trigger}}},
-		{At: 3 * time.Second, For: time.Second, Fault: Stall{Targets: Targets{Spec: All}, Function: "apply"}},
-	}
-	for _, steps := range []string{
-		`after: {log: "sending (a )?snapshot"}, for: 1s, fault: kill, targets: trigger; ` +
-			`after: [5s, {function: store.Compact, count: 3}], times: 2, for: 1s, fault: power, targets: trigger; ` +
-			`at: 3s, for: 1s, fault: stall, targets: all, function: apply`,
-		`after: {log: "sending (a )?snapshot"}, duration: 1, kill: trigger; ` +
-			`after: [5s, function store.Compact count 3], times: 2, duration: 1s, fault: power, target: trigger; ` +
-			`at: 3, for: 1s, fault: stall, nodes: all, function: apply`,
-	} {
-		got, err := readSteps(minuteOnFiveNodes(), steps)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
-		require.Equal(t, []string{"store.Compact", "apply"}, got.Functions())
-	}
-}
-
-func TestEachSeedDrawsAnOperationFromARange(t *testing.T) {
-	drawn := map[Event]bool{}
-	for seed := range uint64(40) {
-		p := minuteOnFiveNodes()
-		p.Seed = seed
-		s, err := readSteps(p, "after: {function: put, count: 3-5}, for: 1s, fault: kill, targets: trigger")
-		require.NoError(t, err)
-		drawn[s[0].After[0]] = true
-	}
-	require.Equal(t, map[Event]bool{InFunction("put", 3): true, InFunction("put", 4): true, InFunction("put", 5): true}, drawn)
-}
-
-func TestMistakesInTriggersAreExplained(t *testing.T) {
-	const kill = ", for: 1s, fault: kill, targets: trigger"
-	for step, want := range map[string]string{
-		"at: 1s" + kill:                                     "this step waits for neither",
-		"after: new-leader" + kill:                          "this step waits for neither",
-		`after: {log: "("}` + kill:                          "not a regular expression",
-		`after: {log: ""}` + kill:                           "the pattern is empty",
-		`after: {log: "a\nb"}` + kill:                       "matches within one line",
-		`after: {log: [a]}` + kill:                          "log takes a text",
-		`after: {log: a, count: 2}` + kill:                  "`count` belongs to a function",
-		`after: {log: a, function: b}` + kill:               "either `log` or `function`",
-		`after: {fn: b}` + kill:                             `no field "fn"`,
-		`after: {function: "a count 3"}` + kill:             "not the name of a function",
-		`after: {function: a, count: 0}` + kill:             "is not 1 to",
-		`after: {function: a, count: 1.5}` + kill:           "is not 1 to",
-		`after: {function: a, count: 5-3}` + kill:           "the smaller number first",
-		`after: {function: a, count: 0-3}` + kill:           "the smaller number first",
-		`after: {function: a, count: 1-3}, times: 2` + kill: "write a step for each time",
-		`after: {log: a}` + kill + " of etcd":               "unknown node",
-		"at: 1s, fault: heal, targets: trigger":             "a heal step has no trigger",
-		"at: 1s, fault: stall, function: a, one-in: 10":     "omit `one-in`",
-	} {
-		_, err := readSteps(minuteOnFiveNodes(), step)
-		require.ErrorContains(t, err, want, step)
-		require.NotContains(t, err.Error(), "mistakes", step)
-
-		_, err = ReadSchedule(strings.NewReader("- {"+step+"}"), Kinds())
-		require.Error(t, err, step)
-	}
-}
-
 func TestARuntimeRefusesTheEventsThatItCannotSee(t *testing.T) {
 	offers := cluster.Offer(cluster.CanKill, cluster.CanInspect, cluster.CanWatchLogs)
 	kill := Kill{Targets{Spec: Trigger}}
@@ -89,7 +25,7 @@ func TestAnyPatternSurvivesAScheduleFile(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pattern := strings.Join(pieces.Draw(t, "pieces"), "")
 		after := Events{Logged(pattern), InFunction("kv.(*store[...]).put", 7)}[:rapid.IntRange(1, 2).Draw(t, "events")]
-		if after.check() != nil {
+		if after.Check() != nil {
 			t.Skip("not a regular expression")
 		}
 		want := Schedule{{After: after, For: time.Second, Triggered: pattern, Fault: Stall{Targets: Targets{Spec: Trigger}, Function: "(*a).b"}}}

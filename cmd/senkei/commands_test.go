@@ -15,14 +15,14 @@ import (
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/systems"
 	"senkei/internal/sim/simulation"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 func TestProfilesHaveTwoSpellings(t *testing.T) {
 	for live, simulated := range map[string]string{
 		"partitions": "partition", "disks": "disk", "clocks": "clock", "membership": "member",
 	} {
-		mix, err := nemesis.FindMix(simulated)
+		mix, err := scenes.FindMix(nil, simulated)
 		require.NoError(t, err)
 		require.Equal(t, live, mix.Name)
 

@@ -22,6 +22,8 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
+	"senkei/nemesis/schedulefile"
 )
 
 // This file implements "senkei faults" with its subcommands show and schema. They describe the kinds of fault
@@ -56,7 +58,7 @@ func faultsCommand() *cobra.Command {
 	}, &cobra.Command{
 		Use: "schema", Short: "Print the JSON schema of schedules, for editors", Args: cli.UsageArgs(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := terminal.AsCode(cmd.OutOrStdout()).Write(nemesis.Kinds().Schema())
+			_, err := terminal.AsCode(cmd.OutOrStdout()).Write(nemesis.Kinds().Schema(schedulefile.FaultWords()))
 			return err
 		},
 	})
@@ -145,14 +147,14 @@ const healSteps = `- {at: 8s, fault: heal}
 // showWord explains a kind of fault, another word for one, a scene or a profile.
 func showWord(ctx context.Context, out io.Writer, s systems.System, word string) error {
 	kinds := systems.FaultKinds(s)
-	if mix, err := kinds.FindMix(word); err == nil && !slices.Contains(kinds.Names(), word) {
+	if mix, err := scenes.FindMix(kinds, word); err == nil && !slices.Contains(kinds.Names(), word) {
 		return showMix(out, mix, kinds)
 	}
-	name, fields, err := kinds.Meaning(word)
+	name, fields, err := schedulefile.Meaning(kinds, word)
 	if err != nil {
 		// err suggests only faults. They also come first here, so that "kil" does not lead to a scene.
-		scenes := sceneNames(kinds)
-		if near := spelling.Nearest(word, append(kinds.Names(), scenes...)); slices.Contains(scenes, near) {
+		names := sceneNames(kinds)
+		if near := spelling.Nearest(word, append(kinds.Names(), names...)); slices.Contains(names, near) {
 			return usage.Errorf("%w; did you mean the scene %s?", err, near)
 		}
 		return usage.Errorf("%w; `senkei faults` also lists the scenes, and with --system a store's own faults", err)
@@ -166,7 +168,7 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 	} else if err := showFault(ctx, out, s, kind); err != nil {
 		return err
 	}
-	if words := kinds.Synonyms(name); len(words) > 0 {
+	if words := schedulefile.Synonyms(kinds, name); len(words) > 0 {
 		fmt.Fprintln(out, "\nOther words for it and its variants:")
 		for row := range slices.Chunk(words, 5) {
 			fmt.Fprintf(out, "  %s\n", strings.Join(row, ", "))
@@ -176,19 +178,19 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 }
 
 // showMix prints a profile's summary. For a scene, it adds the steps of one play.
-func showMix(out io.Writer, mix nemesis.Mix, kinds nemesis.Table) error {
-	name := nemesis.SceneName(mix.Name)
+func showMix(out io.Writer, mix scenes.Mix, kinds nemesis.Table) error {
+	name := scenes.Name(mix.Name)
 	fmt.Fprintf(out, "%s: %s\n\nTo play it: `%s`\n", name, mix.Summary, cmdline.Senkei("run").Flag("profile", name))
-	if _, isScene := kinds.FindScene(name); !isScene {
+	if _, isScene := scenes.Find(kinds, name); !isScene {
 		return nil
 	}
 
 	// A built-in scene is shown with the built-in faults, even if the description replaces one of them.
-	if _, isBuiltIn := nemesis.Kinds().FindScene(name); isBuiltIn {
+	if _, isBuiltIn := scenes.Find(nemesis.Kinds(), name); isBuiltIn {
 		kinds = nemesis.Kinds()
 	}
 	three := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: kinds}
-	steps, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), three, name)
+	steps, err := scenes.Script(rand.New(rand.NewPCG(1, 1)), three, name)
 	if err != nil {
 		return usage.Errorf("the scene cannot be played: %w", err)
 	}

@@ -21,6 +21,7 @@ import (
 	"senkei/internal/run/usage"
 	"senkei/internal/setupcheck"
 	"senkei/internal/setupcheck/proving"
+	"senkei/nemesis/schedulefile"
 )
 
 // This file implements "senkei faults try", which checks that fault injection works. On each runtime, it
@@ -74,7 +75,7 @@ func (f *tryFlags) run(cmd *cobra.Command) error {
 	}
 	kinds := systems.FaultKinds(sys)
 	if len(f.kinds) > 0 {
-		names, err := kinds.KindNames(f.kinds)
+		names, err := schedulefile.KindNames(kinds, f.kinds)
 		if err == nil {
 			kinds, err = kinds.Choose(names...)
 		}

@@ -23,7 +23,7 @@ import (
 	"senkei/internal/hunt"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 const quarryDescription = "../../internal/hunt/testdata/quarry/quarry.yaml"
@@ -94,11 +94,11 @@ func attackNames(t *testing.T, sys systems.System) []string {
 
 	// A sweep's reports name the scenes that its seeds draw.
 	for seed := range uint64(300) {
-		test := harness.Test{Seed: seed, Nodes: sys.Nodes(3), Time: harness.Duration(time.Minute), Profile: nemesis.MixedProfile}
+		test := harness.Test{Seed: seed, Nodes: sys.Nodes(3), Time: harness.Duration(time.Minute), Profile: scenes.MixedProfile}
 		schedule, err := harness.Plan(test, kinds, nil)
 		require.NoError(t, err)
 		for _, step := range schedule {
-			names[nemesis.SceneName(step.Scene)] = true
+			names[scenes.Name(step.Scene)] = true
 		}
 	}
 	delete(names, "")

@@ -20,6 +20,7 @@ import (
 	"senkei/internal/replay/recording"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // releasesWithScenarios have stored a scenario and a list of known failures.
@@ -124,7 +125,7 @@ func TestAReleasedLooseScheduleMeansTheSame(t *testing.T) {
 	for _, name := range []string{"loose.yaml", "loose-as-read.yaml"} {
 		text, err := os.ReadFile(name)
 		require.NoError(t, err)
-		s, err := run.ReadSchedule(strings.NewReader(string(text)), nil)
+		s, err := schedulefile.Read(run, strings.NewReader(string(text)), nil)
 		require.NoError(t, err, name)
 
 		var read strings.Builder

@@ -19,6 +19,7 @@ import (
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file implements "senkei run --dry-run", which prints a run's faults and starts nothing.
@@ -66,32 +67,32 @@ func (f *runFlags) printPlan(cmd *cobra.Command) error {
 
 // scenesOf returns the scenes of s, each once, in the order in which they first come. It returns nil if s has a step outside
 // the built-in scenes.
-func scenesOf(s nemesis.Schedule) []nemesis.Mix {
-	var scenes []nemesis.Mix
+func scenesOf(s nemesis.Schedule) []scenes.Mix {
+	var mixes []scenes.Mix
 	for _, i := range playOrder(s) {
-		scene, isBuiltIn := nemesis.Kinds().FindScene(s[i].Scene)
+		scene, isBuiltIn := scenes.Find(nemesis.Kinds(), s[i].Scene)
 		if !isBuiltIn {
 			return nil
 		}
 
-		isListed := slices.ContainsFunc(scenes, func(m nemesis.Mix) bool { return m.Name == scene.Name })
+		isListed := slices.ContainsFunc(mixes, func(m scenes.Mix) bool { return m.Name == scene.Name })
 		if !isListed {
-			scenes = append(scenes, scene)
+			mixes = append(mixes, scene)
 		}
 	}
-	return scenes
+	return mixes
 }
 
 // printScenes prints a line for each scene.
-func printScenes(out io.Writer, scenes []nemesis.Mix) {
+func printScenes(out io.Writer, mixes []scenes.Mix) {
 	width := 0
-	for _, scene := range scenes {
-		width = max(width, len(nemesis.SceneName(scene.Name)))
+	for _, scene := range mixes {
+		width = max(width, len(scenes.Name(scene.Name)))
 	}
 
 	fmt.Fprintln(out)
-	for _, scene := range scenes {
-		fmt.Fprintf(terminal.AsCode(out), "%-*s  %s\n", width, nemesis.SceneName(scene.Name), scene.Summary)
+	for _, scene := range mixes {
+		fmt.Fprintf(terminal.AsCode(out), "%-*s  %s\n", width, scenes.Name(scene.Name), scene.Summary)
 	}
 	fmt.Fprintln(out)
 
@@ -113,7 +114,7 @@ func printSteps(out io.Writer, s nemesis.Schedule, end time.Duration) error {
 		step := s[i]
 		beginsScene := step.Scene != "" && (step.Scene != previous.Scene || step.At != previous.At)
 		if beginsScene {
-			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, nemesis.SceneName(step.Scene))
+			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, scenes.Name(step.Scene))
 			step.After = step.After[1:] // the scene's own start
 		}
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", i+1, describeStepStart(step), describeStepLength(step, end), describeStep(step))

@@ -19,7 +19,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file prints the header and the progress of "senkei run", and its advice after a valid run.
@@ -133,7 +133,7 @@ func nextTest(cmd *cobra.Command, t harness.Test) string {
 
 // junitName returns the name of the test case of "senkei run".
 func (f *runFlags) junitName() string {
-	faults := cmp.Or(f.ScheduleFile, nemesis.SceneName(f.Profile), strings.Join(f.Nemesis, ","), "none")
+	faults := cmp.Or(f.ScheduleFile, scenes.Name(f.Profile), strings.Join(f.Nemesis, ","), "none")
 	name := fmt.Sprintf("%s on %s, faults: %s", f.Workload, cmdline.RuntimeName(f.Runtime), faults)
 	if f.Bug != "" {
 		name += ", bug: " + f.Bug

@@ -42,41 +42,41 @@ type ClockReader interface {
 	ReadClock(ctx context.Context, n history.NodeID) (ClockReading, error)
 }
 
-// DiskTrouble is a kind of disk fault, such as a slow or a full disk.
-type DiskTrouble string
+// DiskFaultKind is a kind of disk fault, such as a slow or a full disk.
+type DiskFaultKind string
 
 const (
 	// DiskSlow means that every sync takes many times as long.
-	DiskSlow DiskTrouble = "slow"
+	DiskSlow DiskFaultKind = "slow"
 	// DiskStalled means that writes block until the fault is healed.
-	DiskStalled DiskTrouble = "stalled"
+	DiskStalled DiskFaultKind = "stalled"
 	// DiskFailing means that writes fail with an I/O error. The node is expected to stop. Healing the fault
 	// with Disks.Cure restarts the node.
-	DiskFailing DiskTrouble = "failing"
+	DiskFailing DiskFaultKind = "failing"
 	// DiskFull means that every write fails for lack of space. The node is expected to stop. Healing the
 	// fault with Disks.Cure restarts the node.
-	DiskFull DiskTrouble = "full"
+	DiskFull DiskFaultKind = "full"
 	// DiskRotten means that stored data is corrupted, and the node is restarted so that it reads that data.
 	//
 	// On a real node, the fault flips one bit of a file. Healing it with Disks.Cure repairs the disk.
 	//
 	// In the simulator, the fault corrupts a log entry, and the node must refuse to start. Healing it
 	// replaces the node with a new, empty server (see Replacer).
-	DiskRotten DiskTrouble = "rotten"
+	DiskRotten DiskFaultKind = "rotten"
 
 	// DiskUnsyncable means that writes succeed but syncs fail with an I/O error. As with DiskFailing,
 	// Disks.Cure restarts the node if it has stopped.
-	DiskUnsyncable DiskTrouble = "unsyncable"
+	DiskUnsyncable DiskFaultKind = "unsyncable"
 	// DiskEmpty restarts the node on an empty disk. The node keeps its name, but has lost all its data. See
 	// DiskSwapper.
-	DiskEmpty DiskTrouble = "empty"
+	DiskEmpty DiskFaultKind = "empty"
 	// DiskOld restarts the node on a copy of its own disk that is one second out of date. See DiskSwapper.
-	DiskOld DiskTrouble = "old"
+	DiskOld DiskFaultKind = "old"
 )
 
 // DiskFault describes a disk fault to inject: its kind, and the files that it affects.
 type DiskFault struct {
-	Trouble DiskTrouble
+	Trouble DiskFaultKind
 	// Files restricts the fault to files whose names match this pattern, in which * matches any
 	// characters and ? matches one. Empty means the whole disk.
 	Files string
@@ -103,7 +103,7 @@ type Disks interface {
 // (DiskFault.Files).
 type DiskSwapper interface {
 	// SwapDisks gives each node an empty disk (DiskEmpty) or an outdated copy of its own disk (DiskOld).
-	SwapDisks(ctx context.Context, with DiskTrouble, nodes ...history.NodeID) error
+	SwapDisks(ctx context.Context, with DiskFaultKind, nodes ...history.NodeID) error
 	// ReturnDisks ends the fault that SwapDisks began, and waits until the nodes serve clients. It is safe to pass
 	// nodes whose disks were never swapped.
 	//

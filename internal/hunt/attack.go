@@ -9,6 +9,7 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/tally"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Attack is one scene or crash point, under one workload and on a cluster of one size.
@@ -99,7 +100,7 @@ func (a *Attack) Title() string {
 	if a.kind != "" {
 		return a.kind
 	}
-	return nemesis.SceneName(a.Name)
+	return scenes.Name(a.Name)
 }
 
 // subject names the attack's series in Hunt.subjects.
@@ -111,7 +112,7 @@ func (a *Attack) isRuledOut() bool { return a.Status == Impossible || a.Status =
 
 func (a *Attack) wasPlayed() bool { return a.Status == Played }
 
-func (a *Attack) testsAvailability() bool { return a.Name == nemesis.AvailabilityScene }
+func (a *Attack) testsAvailability() bool { return a.Name == scenes.Availability }
 
 func (a *Attack) takesLocks() bool {
 	return slices.Contains([]history.Object{history.OnLock, history.OnFencedLock, history.OnLease}, a.object)

@@ -8,6 +8,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -34,7 +35,7 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 	// Under crash-stop, every kill tests the promise.
 	if main := h.attacks[0]; t.MajorityServes && !h.isCrashStop {
 		h.attacks = append(h.attacks, &Attack{
-			Name: nemesis.AvailabilityScene, Workload: main.Workload, Nodes: main.Nodes, Status: NotReached,
+			Name: scenes.Availability, Workload: main.Workload, Nodes: main.Nodes, Status: NotReached,
 			stage: opening, object: main.object,
 		})
 	}
@@ -104,7 +105,7 @@ func (h *Hunt) addMaintenance(t harness.Test) {
 
 	for _, d := range h.System.Description.MaintenanceDefinitions() {
 		profile := nemesis.Profile{Nodes: t.Nodes, Roles: t.Roles, Kinds: nemesis.Kinds().With(d)}
-		for _, name := range profile.MaintenanceScenes() {
+		for _, name := range scenes.OfMaintenance(profile) {
 			h.attacks = append(h.attacks, &Attack{
 				Name: name, Workload: t.Workload, Nodes: h.Setup.NodeCount, Status: NotReached,
 				stage: maintenance, object: h.attacks[0].object, request: d.Name,

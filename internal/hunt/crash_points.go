@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file derives crash points from the disk calls of all runs so far.
@@ -228,14 +229,14 @@ func crashRank(a *Attack) int {
 func (c *diskCall) attacks(f nemesis.Crash) (likely, twin *Attack) {
 	attack := func(crash nemesis.Crash) *Attack {
 		return &Attack{
-			Name: nemesis.CrashScene{Crash: crash}.Name(), Workload: c.seenIn.Workload, Nodes: c.seenIn.Nodes,
+			Name: scenes.CrashPoint{Crash: crash}.Name(), Workload: c.seenIn.Workload, Nodes: c.seenIn.Nodes,
 			Status: NotReached, stage: otherCrashPoints, object: c.seenIn.object, crash: &crash, call: c,
 		}
 	}
 	running := attack(f)
-	starting := attack(f.InRestart())
+	starting := attack(scenes.InRestart(f))
 	if c.Count < c.seenIn.Nodes { // not every node made the call
-		starting = attack(f.InCatchUp())
+		starting = attack(scenes.InCatchUp(f))
 	}
 	if c.isOrdinary() {
 		return running, starting
@@ -245,5 +246,5 @@ func (c *diskCall) attacks(f nemesis.Crash) (likely, twin *Attack) {
 
 // appendCrashScene appends the scene that plays a crash point to s. It does not begin before the time "at".
 func (a *Attack) appendCrashScene(s nemesis.Schedule, at time.Duration) nemesis.Schedule {
-	return nemesis.CrashScene{Crash: *a.crash, Recurs: a.call.recurs(), Requests: a.call.requests}.AppendTo(s, a.Nodes, at)
+	return scenes.CrashPoint{Crash: *a.crash, Recurs: a.call.recurs(), Requests: a.call.requests}.AppendTo(s, a.Nodes, at)
 }

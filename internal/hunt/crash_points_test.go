@@ -14,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 func renames(files string, count int) cluster.DiskCallCount {
@@ -86,7 +87,7 @@ func TestACrashPointRepeatsTheRequestAndTheSettingsThatShowedItsCall(t *testing.
 	requests := untried(h, maintenance)
 	recorded := harness.Test{DiskCalls: []cluster.DiskCallCount{renames("db.tmp", 1)}, Chosen: []string{"--set=bug=b"}}
 	profile := nemesis.Profile{Nodes: h.System.Nodes(3), Kinds: systems.FaultKinds(h.System)}
-	applied, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), profile, names(requests)...)
+	applied, err := scenes.Script(rand.New(rand.NewPCG(1, 1)), profile, names(requests)...)
 	require.NoError(t, err)
 	h.learnCrashPoints(requests[0], recorded, applied)
 

@@ -26,6 +26,7 @@ import (
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file plays whole hunts on a fake store, on the virtual time of package synctest. Nothing is built or started.
@@ -206,7 +207,7 @@ func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 		startTime: time.Second, rate: 1000, killed: "n1", sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
 	}
 	for _, step := range r.schedule {
-		if name := nemesis.SceneName(step.Scene); name != "" && !r.has(name) {
+		if name := scenes.Name(step.Scene); name != "" && !r.has(name) {
 			r.scenes = append(r.scenes, name)
 		}
 	}
@@ -280,7 +281,7 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 		}
 		serve(r.sceneTime)
 		if scene != r.stuck && ctx.Err() == nil {
-			recorded.Played = append(recorded.Played, nemesis.SceneID(scene))
+			recorded.Played = append(recorded.Played, scenes.ID(scene))
 		}
 	}
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/history"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -168,7 +168,7 @@ func orderedAttacks(all []workloads.Workload, nodes int, resizable bool, ownKind
 			for _, name := range order[s].scenesFor(all, i) {
 				if !listed[name] {
 					listed[name] = true
-					add(s, nodes, nemesis.SceneID(name), "")
+					add(s, nodes, scenes.ID(name), "")
 				}
 			}
 		}
@@ -179,7 +179,7 @@ func orderedAttacks(all []workloads.Workload, nodes int, resizable bool, ownKind
 		}
 		if resizable && nodes > 1 {
 			for _, name := range order[singleNode].onSingleNode {
-				add(singleNode, 1, nemesis.SceneID(name), "")
+				add(singleNode, 1, scenes.ID(name), "")
 			}
 		}
 		for _, kind := range ownKinds {

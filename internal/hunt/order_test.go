@@ -15,6 +15,7 @@ import (
 	"senkei/history"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -38,24 +39,24 @@ func newHunt(t *testing.T) *liveHunt {
 }
 
 func TestEverySceneOfTheProtocolIsAnAttackOnTheMainWorkload(t *testing.T) {
-	adaptive, err := nemesis.FindMix("adaptive")
+	adaptive, err := scenes.FindMix(nil, "adaptive")
 	require.NoError(t, err)
 	profile := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: nemesis.Kinds(), Duration: time.Hour}
 	schedule, err := adaptive.Plan(rand.New(rand.NewPCG(1, 1)), profile)
 	require.NoError(t, err)
 
-	var scenes []string
+	var sceneList []string
 	for _, step := range schedule {
-		if !slices.Contains(scenes, step.Scene) {
-			scenes = append(scenes, step.Scene)
+		if !slices.Contains(sceneList, step.Scene) {
+			sceneList = append(sceneList, step.Scene)
 		}
 	}
-	require.ElementsMatch(t, scenes, names(orderedAttacks([]workloads.Workload{workloads.Register()}, 3, false, nil)))
+	require.ElementsMatch(t, sceneList, names(orderedAttacks([]workloads.Workload{workloads.Register()}, 3, false, nil)))
 }
 
 func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 	cluster := nemesis.Profile{Nodes: []history.NodeID{"n1", "n2", "n3"}, Kinds: nemesis.Kinds()}
-	schedule, err := nemesis.Script(rand.New(rand.NewPCG(1, 1)), cluster, names(newHunt(t).attacks)...)
+	schedule, err := scenes.Script(rand.New(rand.NewPCG(1, 1)), cluster, names(newHunt(t).attacks)...)
 	require.NoError(t, err)
 	for _, step := range schedule {
 		require.True(t, nemesis.Survivable(step.Fault), "%s: %s", step.Scene, step.Fault)
@@ -65,7 +66,7 @@ func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 func TestEverySceneHasATitleThatFindsIt(t *testing.T) {
 	for _, a := range newHunt(t).attacks {
 		require.Contains(t, a.Title(), "-", "a title has several words, unlike the ID of an older scene")
-		mix, err := nemesis.FindMix(a.Title())
+		mix, err := scenes.FindMix(nil, a.Title())
 		require.NoError(t, err)
 		require.Equal(t, a.Name, mix.Name)
 	}
@@ -79,7 +80,7 @@ func TestEveryAttackHasANameThatIsAProfile(t *testing.T) {
 	require.Subset(t, names(h.attacks), []string{"hiccup", "defrag and a kill", "kill after rename of snap-*, without a restart"})
 
 	for _, a := range h.attacks {
-		mix, err := systems.FaultKinds(h.System).FindMix(a.Title())
+		mix, err := scenes.FindMix(systems.FaultKinds(h.System), a.Title())
 		require.NoError(t, err)
 		require.Equal(t, a.Name, mix.Name)
 	}
@@ -193,13 +194,13 @@ func TestAHuntNeedsAnAttackThatIsPossible(t *testing.T) {
 func TestAvailabilityIsTestedInTheSecondRunIfPromised(t *testing.T) {
 	f := newFakeHunt(t, behaves)
 	f.run(t)
-	require.Empty(t, f.runsWith(nemesis.AvailabilityScene))
+	require.Empty(t, f.runsWith(scenes.Availability))
 
 	f = newFakeHunt(t, behaves)
 	f.Setup.MajorityServes = true
 	f.run(t)
 	second := f.runs[1]
-	require.Equal(t, []string{nemesis.AvailabilityScene}, second.scenes)
+	require.Equal(t, []string{scenes.Availability}, second.scenes)
 	require.NotEmpty(t, second.schedule[1].Expect)
 	require.Greater(t, time.Duration(second.test.Time), 2*second.schedule[1].For)
 }

@@ -11,7 +11,7 @@ import (
 	"senkei/history"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runsetup"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file chooses the load and the settings of a run on real nodes.
@@ -54,7 +54,7 @@ func (h *liveHunt) planRun(ctx context.Context, attacks []*Attack, limit time.Du
 		setup.Time = min(setup.Time, harness.Duration(time.Duration(len(attacks))*ownFaultTime))
 	}
 	if first.testsAvailability() { // an outage that is cut short would leave the run undecided
-		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(setup.RecoveryTime()))
+		setup.Time = harness.Duration(scenes.AvailabilityRunTime(setup.RecoveryTime()))
 	}
 
 	h.chooseLoad(&setup.Test, first)

@@ -9,6 +9,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file turns attacks into faults.
@@ -76,7 +77,7 @@ func (a *Attack) appendPlays(s nemesis.Schedule, rng *rand.Rand, p nemesis.Profi
 	for play := range plays {
 		firstStep := len(s)
 		var err error
-		if s, err = nemesis.AppendScript(s, rng, p, a.Name); err != nil {
+		if s, err = scenes.AppendScript(s, rng, p, a.Name); err != nil {
 			return nil, err
 		}
 

@@ -12,7 +12,7 @@ import (
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
 	"senkei/internal/sweep/seedsearch"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file hunts on virtual time. A run is cheap there, so after one attack of each family, the hunt runs seeds of the
@@ -43,7 +43,7 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 func (h *Hunt) planSweep(ctx context.Context) (seedsearch.Sweep, error) {
 	w := seedsearch.Sweep{Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
 	w.Last = w.First - 1 // after the largest seed comes 0
-	w.Setup.Profile = nemesis.MixedProfile
+	w.Setup.Profile = scenes.MixedProfile
 	w.Setup.Time, w.Setup.Rate = 0, 0 // each seed draws its own
 
 	supported, err := h.supportedWorkloads()
@@ -59,7 +59,7 @@ func (h *Hunt) planSweep(ctx context.Context) (seedsearch.Sweep, error) {
 		w.Openings = append(w.Openings, h.members(f)[0].Name)
 	}
 	if slices.ContainsFunc(h.possibleAttacks(), (*Attack).testsAvailability) {
-		w.Openings = append(w.Openings, nemesis.AvailabilityScene)
+		w.Openings = append(w.Openings, scenes.Availability)
 	}
 	_, err = w.Validate(ctx, h.System) // a hunt has no schedule, and so no notes
 	return w, err

@@ -14,7 +14,7 @@ import (
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // newSimulatedHunt returns a hunt on virtual time whose budget allows about so many runs, of a second each.
@@ -39,7 +39,7 @@ func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 // profiles returns the printed names of the runs' profiles, in the order of their seeds.
 func profiles(runs []*fakeRun) (names []string) {
 	for _, r := range slices.SortedFunc(slices.Values(runs), func(a, b *fakeRun) int { return a.number - b.number }) {
-		names = append(names, nemesis.SceneName(r.test.Profile))
+		names = append(names, scenes.Name(r.test.Profile))
 	}
 	return names
 }
@@ -56,7 +56,7 @@ func TestASimulatedHuntFillsItsBudgetWithMixedSeeds(t *testing.T) {
 	f := newSimulatedHunt(t, 40, behaves)
 	o := f.run(t)
 	require.Equal(t, checker.Valid, o.Status)
-	require.Equal(t, []string{nemesis.AvailabilityScene, nemesis.MixedProfile}, slices.Compact(profiles(f.runs)[4:]))
+	require.Equal(t, []string{scenes.Availability, scenes.MixedProfile}, slices.Compact(profiles(f.runs)[4:]))
 	require.InDelta(t, time.Duration(f.Setup.Time), f.took, float64(2*time.Second))
 	require.Empty(t, f.runner.Kept())
 }
@@ -112,5 +112,5 @@ func TestASeedThatOverstaysTheBudgetIsKeptAsUndecided(t *testing.T) {
 func TestASimulatedHuntOpensWithThePromiseOfAvailability(t *testing.T) {
 	f := newSimulatedHunt(t, 1, behaves)
 	f.Setup.MajorityServes = true
-	require.Equal(t, Played, statusOf(f.run(t), nemesis.AvailabilityScene))
+	require.Equal(t, Played, statusOf(f.run(t), scenes.Availability))
 }

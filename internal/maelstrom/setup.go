@@ -18,6 +18,7 @@ import (
 	"senkei/internal/maelstrom/workload"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // This file sets up a run as Maelstrom would. Its errors are usage errors.
@@ -138,7 +139,7 @@ func FaultNames() (names []string) {
 // FitFaults resolves the names of kinds of fault, and sets aside those that need several nodes if there is only one. As
 // in Maelstrom, asking for them is no error.
 func FitFaults(names []string, nodeCount int) (kept, dropped []string, err error) {
-	names, err = nemesis.Kinds().KindNames(names)
+	names, err = schedulefile.KindNames(nemesis.Kinds(), names)
 	if err != nil {
 		return nil, nil, usage.Errorf("--nemesis: %w", err)
 	}

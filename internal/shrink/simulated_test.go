@@ -18,6 +18,7 @@ import (
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 var (
@@ -66,7 +67,7 @@ func TestACandidateRunsOnlyAroundItsFaults(t *testing.T) {
 }
 
 func TestEveryCandidateSurvivesTheWayToTheDriver(t *testing.T) {
-	mix, err := nemesis.FindMix(nemesis.MixedProfile)
+	mix, err := scenes.FindMix(nil, scenes.MixedProfile)
 	require.NoError(t, err)
 	for seed := range uint64(20) {
 		s, err := mix.Plan(rand.New(rand.NewPCG(seed, 3)), nemesis.Profile{

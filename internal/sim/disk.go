@@ -52,7 +52,7 @@ type disk struct {
 
 	onDurable func(number uint64) // notifies the server that a write is durable
 
-	faults map[cluster.DiskTrouble]int // number of active faults of each kind
+	faults map[cluster.DiskFaultKind]int // number of active faults of each kind
 
 	delay        time.Duration // see cluster.DiskFault.Delay
 	delayedUntil time.Duration // when the sync in progress ends, if delay lengthens it
@@ -60,7 +60,7 @@ type disk struct {
 }
 
 func newDisk(w *World, s *server) *disk {
-	d := &disk{w: w, server: s, storage: w.program.newStorage(), faults: map[cluster.DiskTrouble]int{}}
+	d := &disk{w: w, server: s, storage: w.program.newStorage(), faults: map[cluster.DiskFaultKind]int{}}
 	d.onDurable = func(number uint64) { w.enqueueInput(s, input{kind: inputDurable, number: number}) }
 	return d
 }

@@ -15,6 +15,7 @@ import (
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/sim"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/node/replica"
 	"senkei/workloads"
 )
@@ -49,7 +50,7 @@ func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_
 	test, err = dir.ReadTest()
 	require.NoError(t, err)
 	for _, scene := range test.Played {
-		played = append(played, nemesis.SceneName(scene))
+		played = append(played, scenes.Name(scene))
 	}
 	return result, played
 }
@@ -124,7 +125,7 @@ func TestTheDefaultRunPausesFurtherLeadersAfterTheBasics(t *testing.T) {
 			_, played := playTest(t, test, c.electionTimeout)
 
 			want := slices.Concat(
-				[]string{"pause-leader-reads", "kill-all-twice", nemesis.AvailabilityScene, "isolate-leader-kill-next"},
+				[]string{"pause-leader-reads", "kill-all-twice", scenes.Availability, "isolate-leader-kill-next"},
 				slices.Repeat([]string{"pause-leader-reads"}, c.want),
 				[]string{"delay-all-kill-leader"},
 			)
@@ -140,10 +141,10 @@ func TestSlowLinksMakeTwoOfThreeNodesRivals(t *testing.T) {
 
 func TestAMajorityThatDoesNotServeGetsOneWarningWithoutThePromise(t *testing.T) {
 	for _, nodes := range []int{3, 4, 5} {
-		r := playProfile(t, nemesis.AvailabilityScene, nodes, time.Minute, 250*time.Millisecond)
+		r := playProfile(t, scenes.Availability, nodes, time.Minute, 250*time.Millisecond)
 		require.Empty(t, r.Warnings())
 
-		r = playProfile(t, nemesis.AvailabilityScene, nodes, time.Minute, 20*time.Second)
+		r = playProfile(t, scenes.Availability, nodes, time.Minute, 20*time.Second)
 		require.Equal(t, 1, strings.Count(fmt.Sprint(r.Warnings()), "A majority did not serve"), r.Warnings())
 	}
 }

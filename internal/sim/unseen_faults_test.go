@@ -12,6 +12,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 func TestAFaultThatNobodySawIsNotTested(t *testing.T) {
@@ -20,7 +21,7 @@ func TestAFaultThatNobodySawIsNotTested(t *testing.T) {
 		test := newSceneTest("", 3, 8*time.Second)
 		test.WrittenSchedule, test.Rate = isWritten, 50
 		profile := nemesis.Profile{Nodes: test.Nodes, Kinds: nemesis.Kinds(), Duration: time.Duration(test.Time)}
-		schedule, err := profile.ReadSchedule(strings.NewReader("- {at: 1s, for: 4s, fault: partition, targets: n3}\n"+
+		schedule, err := schedulefile.Read(profile, strings.NewReader("- {at: 1s, for: 4s, fault: partition, targets: n3}\n"+
 			"- {at: 2s, for: 1s, fault: delay, delay: 20ms, targets: "+target+"}"), nil)
 		require.NoError(t, err)
 

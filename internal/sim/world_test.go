@@ -239,7 +239,7 @@ func TestCorruptDiskKeepsNodeDown(t *testing.T) {
 }
 
 func TestFullDiskStopsNodeUntilCured(t *testing.T) {
-	for _, how := range []cluster.DiskTrouble{cluster.DiskFull, cluster.DiskFailing} {
+	for _, how := range []cluster.DiskFaultKind{cluster.DiskFull, cluster.DiskFailing} {
 		t.Run(string(how), func(t *testing.T) {
 			f := start(t)
 			n := f.followers()[0]

@@ -20,6 +20,7 @@ import (
 	"senkei/internal/sim"
 	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Config holds the settings that all runs of a sweep share. Its Profile and Workload fields must hold known
@@ -58,7 +59,7 @@ func FindProfile(name string) (simulation.Profile, error) {
 	if err == nil {
 		return profile, nil
 	}
-	if _, isScene := nemesis.Kinds().FindScene(name); isScene {
+	if _, isScene := scenes.Find(nemesis.Kinds(), name); isScene {
 		return profile, usage.Errorf("--profile: %q is a scene, which needs a system, as in `%s`",
 			name, cmdline.Senkei("sim", "node").Flag("profile", name))
 	}

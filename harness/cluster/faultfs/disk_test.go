@@ -77,7 +77,7 @@ func TestTheMarkProvesEveryPowerCut(t *testing.T) {
 
 func TestFaultsAffectWrites(t *testing.T) {
 	d := newDisk(t)
-	for mode, right := range map[cluster.DiskTrouble]func(cluster.DiskTest) bool{
+	for mode, right := range map[cluster.DiskFaultKind]func(cluster.DiskTest) bool{
 		cluster.DiskSlow:    func(r cluster.DiskTest) bool { return r.Took >= SlowSync && r.Sync == nil },
 		cluster.DiskStalled: func(r cluster.DiskTest) bool { return r.Hangs },
 		cluster.DiskFull:    func(r cluster.DiskTest) bool { return errors.Is(r.Write, syscall.ENOSPC) },

@@ -38,7 +38,7 @@ const pollInterval = 5 * time.Millisecond
 // files.
 type activeFaults struct {
 	mu     sync.Mutex
-	byMode map[cluster.DiskTrouble]cluster.DiskFault
+	byMode map[cluster.DiskFaultKind]cluster.DiskFault
 	dice   rand.PCG // picks the calls that fail; its seed is fixed, so that simulated runs repeat
 
 	suspended atomic.Bool // see Disk.SuspendSlowSyncs
@@ -47,7 +47,7 @@ type activeFaults struct {
 
 // Trouble injects a fault into all later operations on the files whose names match a pattern. The pattern,
 // files, has the syntax of path.Match. An empty pattern matches all files.
-func (d *Disk) Trouble(mode cluster.DiskTrouble, files string) {
+func (d *Disk) Trouble(mode cluster.DiskFaultKind, files string) {
 	d.Inject(cluster.DiskFault{Trouble: mode, Files: files})
 }
 
@@ -56,13 +56,13 @@ func (d *Disk) Inject(f cluster.DiskFault) {
 	d.faults.mu.Lock()
 	defer d.faults.mu.Unlock()
 	if d.faults.byMode == nil {
-		d.faults.byMode = map[cluster.DiskTrouble]cluster.DiskFault{}
+		d.faults.byMode = map[cluster.DiskFaultKind]cluster.DiskFault{}
 	}
 	d.faults.byMode[f.Trouble] = f
 }
 
 // Cure ends a fault. Operations that the fault has blocked then proceed.
-func (d *Disk) Cure(mode cluster.DiskTrouble) {
+func (d *Disk) Cure(mode cluster.DiskFaultKind) {
 	d.faults.mu.Lock()
 	defer d.faults.mu.Unlock()
 	delete(d.faults.byMode, mode)
@@ -89,7 +89,7 @@ func (f *activeFaults) empty() bool {
 }
 
 // hits decides whether the fault affects a call on the named files.
-func (f *activeFaults) hits(mode cluster.DiskTrouble, names []string) bool {
+func (f *activeFaults) hits(mode cluster.DiskFaultKind, names []string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	fault, in := f.byMode[mode]

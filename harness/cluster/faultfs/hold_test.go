@@ -94,7 +94,7 @@ func TestSlowSyncedWriteIsDurableOnlyOnceItReturns(t *testing.T) {
 
 func TestAPowerCutWaitsForNoFault(t *testing.T) {
 	for name, newDisk := range frontEnds {
-		for _, trouble := range []cluster.DiskTrouble{cluster.DiskSlow, cluster.DiskStalled} {
+		for _, trouble := range []cluster.DiskFaultKind{cluster.DiskSlow, cluster.DiskStalled} {
 			t.Run(name+" "+string(trouble), func(t *testing.T) {
 				d := newDisk(t)
 				d.Inject(cluster.DiskFault{Trouble: trouble, Delay: time.Hour})

@@ -50,7 +50,7 @@ func TestLinkTestReportsBypasses(t *testing.T) {
 	}.Bind(nemesis.View{Nodes: c.Nodes()})
 	require.NoError(t, err)
 	require.NoError(t, fault.Inject(t.Context(), c))
-	_, err = nemesis.Confirm(t.Context(), c, fault, nemesis.InForce)
+	_, err = nemesis.Confirm(t.Context(), c, fault, nemesis.Active)
 	require.NoError(t, err, "so far only proxies lead from n1 to n2")
 
 	_, number, err := net.SplitHostPort(real)
@@ -63,7 +63,7 @@ func TestLinkTestReportsBypasses(t *testing.T) {
 		}
 		return err
 	}))
-	_, err = nemesis.Confirm(t.Context(), c, fault, nemesis.InForce)
+	_, err = nemesis.Confirm(t.Context(), c, fault, nemesis.Active)
 	require.ErrorIs(t, err, nemesis.ErrProbeMismatch)
 	golden.Says(t, err)
 	require.NoError(t, fault.Heal(t.Context(), c))

@@ -17,7 +17,7 @@ import (
 //   - The main phase of the run is over ([Injector.Stop]), or a user ends it ([Injector.Shorten]).
 //
 // Its healing then begins at once, unless [lifecycle.mustPostponeHealing]. The limit of a scene's wait for a takeover
-// comes from untilTakeover, in nemesis/scene_elections.go, and [lifecycle.limitTakeoverWait] may lower it.
+// comes from untilTakeover, in nemesis/scenes/elections.go, and [lifecycle.limitTakeoverWait] may lower it.
 
 // expiry is the progress of a fault in force towards its end.
 type expiry struct {

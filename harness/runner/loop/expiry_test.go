@@ -11,6 +11,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // linkedCluster adds links to a watchedCluster. Its diary has the changes of those that lead to n1.
@@ -94,7 +95,7 @@ func TestFaultsFollowEachOtherWithoutAGap(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := linkedCluster{&watchedCluster{down: map[history.NodeID]bool{}}, map[cluster.Link]bool{}, map[cluster.Link]time.Duration{}}
 			p := nemesis.Profile{Nodes: c.Nodes(), Kinds: nemesis.Kinds(), Duration: 10 * time.Second}
-			s, _, err := p.ReadScheduleWithNotes(strings.NewReader("- {"+strings.ReplaceAll(test.steps, "; ", "}\n- {")+"}"), nil)
+			s, _, err := schedulefile.ReadWithNotes(p, strings.NewReader("- {"+strings.ReplaceAll(test.steps, "; ", "}\n- {")+"}"), nil)
 			require.NoError(t, err)
 
 			inj := NewInjector(c, silentRecorder{}, s, 1, func() history.NodeID { return "n1" })

@@ -243,7 +243,7 @@ func (lc *lifecycle) confirm(s *step, saw string) error {
 	if err := lc.recordInForce(a, a.fault, now); err != nil {
 		return err
 	}
-	if err := lc.reportProbe(s, nemesis.InForce, saw, nil); err != nil {
+	if err := lc.reportProbe(s, nemesis.Active, saw, nil); err != nil {
 		return err
 	}
 
@@ -273,7 +273,7 @@ func (lc *lifecycle) failInjection(s *step, part nemesis.Fault, saw string, fail
 	if err := lc.recordFailedInjection(a); err != nil {
 		return err
 	}
-	if err := lc.reportProbe(s, nemesis.InForce, saw, failure); err != nil {
+	if err := lc.reportProbe(s, nemesis.Active, saw, failure); err != nil {
 		return err
 	}
 

@@ -22,7 +22,7 @@ type Look struct {
 	At    time.Duration // when the probe ended
 	Step  int           // the step's number in the schedule, from 1
 	Fault string
-	Want  nemesis.Wanted
+	Want  nemesis.FaultState
 	Saw   string
 	Err   error // set if the cluster was not in the wanted state, or if the probe itself failed
 }
@@ -87,7 +87,7 @@ func injectAndConfirm(f nemesis.Fault) action {
 		if err := f.Inject(ctx, c); err != nil {
 			return "", err
 		}
-		return nemesis.Confirm(ctx, c, f, nemesis.InForce)
+		return nemesis.Confirm(ctx, c, f, nemesis.Active)
 	}
 }
 
@@ -119,7 +119,7 @@ func lookAt(f nemesis.Fault) action {
 		}
 
 		for range probesMax {
-			saw, err = probed.Probe(ctx, c, nemesis.InForce)
+			saw, err = probed.Probe(ctx, c, nemesis.Active)
 			if err == nil {
 				return saw, nil
 			}
@@ -138,7 +138,7 @@ const inconclusiveTimeout = time.Minute
 // reportProbe passes the result of a probe to the callback that was given to Injector.Watch. saw describes
 // what the probe observed. If that text is empty and there was no error, there is nothing to report, except that a
 // healing is complete.
-func (lc *lifecycle) reportProbe(s *step, want nemesis.Wanted, saw string, failure error) error {
+func (lc *lifecycle) reportProbe(s *step, want nemesis.FaultState, saw string, failure error) error {
 	hasNews := saw != "" || failure != nil || want == nemesis.Healed
 	if lc.onProbe == nil || !hasNews {
 		return nil
@@ -210,7 +210,7 @@ func (lc *lifecycle) hasComeIntoView(s *step) bool {
 
 // finishProbe handles the result of a periodic probe, which checks that an injected fault is still in force.
 func (lc *lifecycle) finishProbe(s *step, saw string, failure error) error {
-	if err := lc.reportProbe(s, nemesis.InForce, saw, failure); err != nil {
+	if err := lc.reportProbe(s, nemesis.Active, saw, failure); err != nil {
 		return err
 	}
 

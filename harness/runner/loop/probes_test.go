@@ -20,7 +20,7 @@ type elusiveKill struct {
 
 func (f elusiveKill) Bind(nemesis.View) (nemesis.Fault, error) { return f, nil }
 
-func (f elusiveKill) Probe(_ context.Context, c cluster.Cluster, want nemesis.Wanted) (string, error) {
+func (f elusiveKill) Probe(_ context.Context, c cluster.Cluster, want nemesis.FaultState) (string, error) {
 	c.(*watchedCluster).takes += 500 * time.Millisecond
 	if want == nemesis.Healed || c.Now() == 0 || *f.misses == 0 {
 		return "", nil

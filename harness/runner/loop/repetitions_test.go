@@ -9,13 +9,14 @@ import (
 
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // playSlowly plays a handwritten step for ten seconds, on a cluster whose nodes take 1.5 s to shut down and start again.
 func playSlowly(t *testing.T, step string) *Injector {
 	c := &watchedCluster{down: map[history.NodeID]bool{}}
 	p := nemesis.Profile{Kinds: nemesis.Kinds(), Nodes: c.Nodes(), Duration: 10 * time.Second}
-	steps, err := p.ReadSchedule(strings.NewReader("- {fault: terminate, "+step+"}"), nil)
+	steps, err := schedulefile.Read(p, strings.NewReader("- {fault: terminate, "+step+"}"), nil)
 	require.NoError(t, err)
 
 	inj := NewInjector(c, silentRecorder{}, steps, 1, func() history.NodeID { return "" })

@@ -11,7 +11,7 @@ import (
 
 // This file decides which scene comes next; see [sceneQueue.nextIndex]. It uses three terms:
 //
-//   - The plan is the run's fault schedule. nemesis/plan_mix.go lists the scenes of the default plan, in order.
+//   - The plan is the run's fault schedule. nemesis/scenes/mix.go lists the scenes of the default plan, in order.
 //   - A scene is a short sequence of faults with a name, such as "pause the leader, then cut it off".
 //   - A play is one execution of a scene.
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // This file handles a store that does not go on without some of its nodes. Most scenes wait long for a takeover, in case
@@ -24,7 +25,7 @@ type takeoverRecord struct {
 	waitedInVain  bool // a long wait has reached its limit
 	// stalledByPause is set if that has happened under a pause.
 	stalledByPause bool
-	// unserved is the first fault of nemesis.AvailabilityScene under which the majority accepted no write, or nil.
+	// unserved is the first fault of scenes.Availability under which the majority accepted no write, or nil.
 	unserved *attempt
 }
 
@@ -74,7 +75,7 @@ func (s *step) awaitsTakeover() bool {
 
 // testsMajority reports whether the step's fault lasts until a bare majority serves.
 func (s *step) testsMajority() bool {
-	return s.Scene == nemesis.AvailabilityScene && s.awaitsTakeover()
+	return s.Scene == scenes.Availability && s.awaitsTakeover()
 }
 
 // testsPromise is like testsMajority, but only for a store that has promised to serve.

@@ -193,7 +193,7 @@ func (t *Trial) checkPartition(ctx context.Context) {
 	partition := nemesis.Partition{Shape: nemesis.Halves, Groups: slices.Collect(slices.Chunk(nodes, 1))}
 	err := partition.Inject(ctx, t.cluster)
 	if err == nil {
-		_, err = nemesis.Confirm(ctx, t.cluster, partition, nemesis.InForce)
+		_, err = nemesis.Confirm(ctx, t.cluster, partition, nemesis.Active)
 	}
 	if bypass, ok := errors.AsType[*nemesis.BypassError](err); ok {
 		err = bypass

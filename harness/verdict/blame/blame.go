@@ -44,7 +44,7 @@ const (
 	// Election is a step's `leader: new` or `leader: one`.
 	Election
 	// Majority is the promise `available: majority`: while a minority is away, no time without a write lasts longer than
-	// times.recover. It is demanded only under the faults that Senkei plans for this, such as [nemesis.AvailabilityScene].
+	// times.recover. It is demanded only under the faults that Senkei plans for this, such as [scenes.Availability].
 	// Such a fault stays until a write succeeds after the election, or until times.recover has passed.
 	Majority
 

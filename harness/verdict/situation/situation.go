@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"senkei/harness/report"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // A name identifies a situation in a run's files, so it must not change.
@@ -89,10 +89,10 @@ func (t *Tracker) Situations() []report.Situation {
 
 // Missed describes the situations that one of the scenes aims at, and that could have been seen but were not. The
 // scenes have their stored names.
-func (t *Tracker) Missed(scenes ...string) (summaries []string) {
+func (t *Tracker) Missed(names ...string) (summaries []string) {
 	for _, d := range definitions {
 		_, isSeen := t.seen[d.name]
-		if !isSeen && t.obstacle(d) == "" && slices.Contains(scenes, nemesis.SceneID(d.scene)) {
+		if !isSeen && t.obstacle(d) == "" && slices.Contains(names, scenes.ID(d.scene)) {
 			summaries = append(summaries, d.summary)
 		}
 	}
@@ -106,7 +106,7 @@ const playsMax = 3
 // needs the first even if they have arisen by chance or cannot be seen, because it also steers the clients into them.
 func (t *Tracker) NeedsPlay(scene string, plays int) bool {
 	if plays == 0 {
-		return slices.ContainsFunc(definitions, func(d definition) bool { return nemesis.SceneID(d.scene) == scene })
+		return slices.ContainsFunc(definitions, func(d definition) bool { return scenes.ID(d.scene) == scene })
 	}
 	return plays < playsMax && len(t.Missed(scene)) > 0
 }

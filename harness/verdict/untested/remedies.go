@@ -11,6 +11,7 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 const (
@@ -44,12 +45,12 @@ func (r Run) rerun(flags ...string) report.Remedy {
 // isOneOfMany reports whether the run gains most from further seeds. A seed of the profile mixed leaves most kinds of fault
 // to the others, and a simulated schedule meets another state of the store in each.
 func (r Run) isOneOfMany() bool {
-	return r.Runtime.SimulatesPrograms() && (r.HasSchedule || r.Profile == nemesis.MixedProfile)
+	return r.Runtime.SimulatesPrograms() && (r.HasSchedule || r.Profile == scenes.MixedProfile)
 }
 
 // obstacle returns the reason why the run's cluster cannot have the scene, or nil if it can.
 func (r Run) obstacle(scene string) error {
-	_, err := nemesis.Script(rand.New(rand.NewPCG(0, 0)), r.Faults, scene)
+	_, err := scenes.Script(rand.New(rand.NewPCG(0, 0)), r.Faults, scene)
 	return err
 }
 
@@ -177,13 +178,13 @@ func (r Run) majorityRemedy() report.Remedy {
 	case !r.CanTestMajority && !r.lacksClients():
 		return advise("The default scenes test this only for a store that keeps its data. With locks, it must also promise `available`.")
 	}
-	return r.sceneRemedy(nemesis.AvailabilityScene)
+	return r.sceneRemedy(scenes.Availability)
 }
 
 // snapshotRemedy asks for the two things that a snapshot takes: a short log, and a follower that misses writes.
 func (r Run) snapshotRemedy() report.Remedy {
 	scene := r.sceneRemedy(snapshotScene)
-	if slices.Contains(r.Played, nemesis.SceneID(snapshotScene)) && !r.ReportsSnapshots {
+	if slices.Contains(r.Played, scenes.ID(snapshotScene)) && !r.ReportsSnapshots {
 		scene.Flags = nil
 	}
 

@@ -14,6 +14,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Run describes a run that has ended.
@@ -36,7 +37,7 @@ type Run struct {
 	UsesRegisters bool
 	SendsDeletes  bool
 	Scenes        []string // the planned ones, by their stored names
-	// CanTestMajority is set if [nemesis.AvailabilityScene] suits the store and the clients.
+	// CanTestMajority is set if [scenes.Availability] suits the store and the clients.
 	CanTestMajority bool
 
 	// The evidence.
@@ -190,7 +191,7 @@ func (r Run) restartedAllSince(since time.Duration) bool {
 // shows only if the majority needs it.
 func (r Run) testedMajority() bool {
 	switch {
-	case r.CanTestMajority && slices.Contains(r.Played, nemesis.AvailabilityScene):
+	case r.CanTestMajority && slices.Contains(r.Played, scenes.Availability):
 		return true
 	case r.PromisesMajority && !r.Failover: // the promise covers the loss of the leader too
 		return false
@@ -227,7 +228,7 @@ func (r Run) describeSnapshots() string {
 // unplayedScenes returns the omission of the scenes that were planned but not finished, if there are any.
 func (r Run) unplayedScenes() []report.Omission {
 	unplayed := r.unplayed()
-	if len(unplayed) == 0 || r.Profile == nemesis.MixedProfile {
+	if len(unplayed) == 0 || r.Profile == scenes.MixedProfile {
 		return nil
 	}
 
@@ -242,7 +243,7 @@ func (r Run) unplayedScenes() []report.Omission {
 func (r Run) unplayed() (names []string) {
 	for _, scene := range r.Scenes {
 		if !slices.Contains(r.Played, scene) {
-			names = append(names, nemesis.SceneName(scene))
+			names = append(names, scenes.Name(scene))
 		}
 	}
 	return names

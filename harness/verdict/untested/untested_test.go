@@ -11,6 +11,7 @@ import (
 	"senkei/harness/verdict/situation"
 	"senkei/history"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // wholeRun returns a default run that has tested everything. Its first fault stops all nodes.
@@ -55,7 +56,7 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		"skipped kills":   {func(r *Run) { r.Applied, r.Faults.Skip = r.Applied[1:], nemesis.Skip{"kill"} }, "restart of all nodes", "--skip"},
 		"endpoints":       {func(r *Run) { r.Applied, r.Runtime.External = r.Applied[:4], true }, "delays", "`faults`"},
 		"a promise": {
-			func(r *Run) { r.NeededReturnedNode, r.PromisesMajority = false, true }, `the promise "available"`, nemesis.AvailabilityScene,
+			func(r *Run) { r.NeededReturnedNode, r.PromisesMajority = false, true }, `the promise "available"`, scenes.Availability,
 		},
 		"unset choices":    {func(r *Run) { r.Snapshots, r.ShortLog = 0, []string{"--set=snap=20"} }, "snapshots", "--set=snap=20"},
 		"unseen snapshots": {func(r *Run) { r.Snapshots = 0 }, "perhaps snapshots", "cannot see"},

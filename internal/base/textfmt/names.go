@@ -18,3 +18,11 @@ func Names[T any](all []T, name func(T) string) []string {
 func JoinNames[T any](all []T, name func(T) string) string {
 	return cmp.Or(strings.Join(Names(all, name), ", "), "none")
 }
+
+// Strings converts items of a string type, such as the names of nodes, to plain strings.
+func Strings[S ~string](items []S) []string {
+	return Names(items, func(s S) string { return string(s) })
+}
+
+// JoinCommas joins all items with commas, as in "n1, n2, n3".
+func JoinCommas[S ~string](items []S) string { return strings.Join(Strings(items), ", ") }

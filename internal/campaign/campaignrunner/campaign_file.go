@@ -13,6 +13,7 @@ import (
 	"senkei/internal/run/usage"
 	"senkei/internal/sim"
 	"senkei/internal/sweep"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -86,7 +87,7 @@ func checkSystemSimulation(s campaign.Simulation) error {
 	if systemErr == nil && !sys.IsReference() {
 		systemErr = sys.Description.CheckVirtual()
 	}
-	_, profileErr := systems.FaultKinds(sys).FindMix(s.Profile)
+	_, profileErr := scenes.FindMix(systems.FaultKinds(sys), s.Profile)
 	_, workloadErr := usage.FindWorkload(s.Workload)
 	if err := cmp.Or(systemErr, profileErr, workloadErr, harness.CheckDiskModel(s.Disk)); err != nil {
 		return usage.Wrap(err)

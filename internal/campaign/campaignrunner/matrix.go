@@ -13,7 +13,8 @@ import (
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
+	"senkei/nemesis/schedulefile"
 	"senkei/node/bugs"
 )
 
@@ -93,10 +94,10 @@ func MatrixOptions(m matrix.Matrix) (matrix.Options, error) {
 	}
 	kinds := systems.FaultKinds(tested...)
 	for _, names := range m.Faults {
-		if _, err := nemesis.FindMix(names); err == nil || names == "none" {
+		if _, err := scenes.FindMix(nil, names); err == nil || names == "none" {
 			continue
 		}
-		if _, err := kinds.KindNames(strings.Split(names, ",")); err != nil {
+		if _, err := schedulefile.KindNames(kinds, strings.Split(names, ",")); err != nil {
 			errs = append(errs, usage.Errorf("faults %q: %w", names, err))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/base/schema"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Matrix defines a set of runs: the cross product of its systems, bugs, workloads, faults, runtimes and seeds. An empty
@@ -130,7 +131,7 @@ func isProfile(faults string) bool {
 	if _, err := nemesis.Kinds().Named(faults); err == nil {
 		return false
 	}
-	_, err := nemesis.FindMix(faults)
+	_, err := scenes.FindMix(nil, faults)
 	return err == nil
 }
 

@@ -18,6 +18,7 @@ import (
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/runtimes"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // This file tests the order of events when a fault meets a slow disk, a stalled disk or a long delay. Those hold up their
@@ -73,7 +74,7 @@ func (e *echoCluster) playAbove(t *testing.T, below nemesis.Fault, save, fields 
 		timing = "at: 1s, "
 	}
 	profile := nemesis.Profile{Nodes: threeNodes, Kinds: nemesis.Kinds(), Duration: time.Minute}
-	steps, err := profile.ReadSchedule(strings.NewReader("- {"+timing+"targets: n1, fault: "+fields+"}"), nil)
+	steps, err := schedulefile.Read(profile, strings.NewReader("- {"+timing+"targets: n1, fault: "+fields+"}"), nil)
 	require.NoError(t, err)
 	if err := e.offers.Lacks(slices.Concat(below.Needs(), steps[0].Fault.Needs())...); err != nil {
 		t.Skip(err)
@@ -96,11 +97,11 @@ func (e *echoCluster) playAbove(t *testing.T, below nemesis.Fault, save, fields 
 	defer func() { require.NoError(t, below.Heal(t.Context(), e)) }()
 	if save != "" {
 		e.invoke(t, "n1", history.Input{F: clustertest.Save, Key: save})
-		e.confirm(ctx, t, below, nemesis.InForce)
+		e.confirm(ctx, t, below, nemesis.Active)
 	}
 
 	assert.NoError(t, above.Inject(ctx, e))
-	e.confirm(ctx, t, above, nemesis.InForce)
+	e.confirm(ctx, t, above, nemesis.Active)
 	assert.NoError(t, above.Heal(ctx, e))
 	if !above.Damage().Momentary {
 		e.confirm(ctx, t, above, nemesis.Healed)
@@ -108,7 +109,7 @@ func (e *echoCluster) playAbove(t *testing.T, below nemesis.Fault, save, fields 
 	assert.Equal(t, saves, e.countSaves(t), "the sync has ended")
 
 	if save != "" {
-		e.confirm(ctx, t, below, nemesis.InForce)
+		e.confirm(ctx, t, below, nemesis.Active)
 	}
 }
 
@@ -123,7 +124,7 @@ func TestHealingAStalledDiskRestartsNoCrashedNode(t *testing.T) {
 		require.NoError(t, stalledDisk.Inject(ctx, e))
 		require.NoError(t, power.Inject(ctx, e))
 		require.NoError(t, stalledDisk.Heal(ctx, e))
-		e.confirm(ctx, t, power, nemesis.InForce)
+		e.confirm(ctx, t, power, nemesis.Active)
 	})
 }
 
@@ -219,7 +220,7 @@ func (e *echoCluster) startAfresh(t *testing.T) {
 	e.invoke(t, "n1", history.Input{F: history.Write, Value: "0"})
 }
 
-func (e *echoCluster) confirm(ctx context.Context, t *testing.T, f nemesis.Fault, want nemesis.Wanted) {
+func (e *echoCluster) confirm(ctx context.Context, t *testing.T, f nemesis.Fault, want nemesis.FaultState) {
 	t.Helper()
 	_, err := nemesis.Confirm(ctx, e, f, want)
 	assert.NoError(t, err)

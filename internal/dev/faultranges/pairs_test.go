@@ -17,6 +17,7 @@ import (
 	"senkei/internal/sim"
 	"senkei/internal/sim/simulation"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // Faults, as the fields of a step without its times and targets.
@@ -49,7 +50,7 @@ var fiveNodes = []history.NodeID{"n1", "n2", "n3", "n4", "n5"}
 func readSteps(offers cluster.Offers, steps ...string) (nemesis.Schedule, error) {
 	p := nemesis.Profile{Nodes: fiveNodes, Kinds: nemesis.Kinds(), Duration: time.Minute}
 	text := "- {" + strings.Join(steps, "}\n- {") + "}"
-	return p.ReadSchedule(strings.NewReader(text), func(s nemesis.Step) error { return offers.Lacks(s.Fault.Needs()...) })
+	return schedulefile.Read(p, strings.NewReader(text), func(s nemesis.Step) error { return offers.Lacks(s.Fault.Needs()...) })
 }
 
 type noRecorder struct{ loop.Recorder }

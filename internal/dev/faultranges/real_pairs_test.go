@@ -95,14 +95,14 @@ func playPair(ctx context.Context, c cluster.Cluster, offers cluster.Offers, pai
 		return nil
 	}
 
-	confirm := func(f nemesis.Fault, want nemesis.Wanted) error {
+	confirm := func(f nemesis.Fault, want nemesis.FaultState) error {
 		_, err := nemesis.Confirm(ctx, c, f, want)
 		return err
 	}
 	above, below := nemesis.Stacked(second, []nemesis.Fault{first}), nemesis.Stacked(first, []nemesis.Fault{second})
 	return errors.Join(
 		first.Inject(ctx, c),
-		above.Inject(ctx, c), confirm(above, nemesis.InForce), confirm(below, nemesis.InForce),
+		above.Inject(ctx, c), confirm(above, nemesis.Active), confirm(below, nemesis.Active),
 		above.Heal(ctx, c), confirm(above, nemesis.Healed),
 		first.Heal(ctx, c), confirm(first, nemesis.Healed),
 	)

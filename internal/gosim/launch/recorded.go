@@ -10,6 +10,7 @@ import (
 	"senkei/harness"
 	"senkei/internal/run/experiment"
 	"senkei/nemesis"
+	"senkei/nemesis/schedulefile"
 )
 
 // ReadRun returns the input of the simulated run in dir, and its record. The record lacks a digest if the run was cut
@@ -73,7 +74,7 @@ func plannedFaults(dir harness.Dir, t harness.Test) (nemesis.Schedule, error) {
 		run := nemesis.Profile{
 			Nodes: t.Nodes, Kinds: nemesis.Kinds(), Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
 		}
-		if faults, err := run.ReadSchedule(strings.NewReader(text), nil); err == nil {
+		if faults, err := schedulefile.Read(run, strings.NewReader(text), nil); err == nil {
 			return faults, nil
 		}
 	}

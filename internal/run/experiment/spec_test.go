@@ -15,13 +15,14 @@ import (
 	"senkei/history"
 	"senkei/internal/run/experiment"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 func TestAStoredSpecIsReadAsItWasSaved(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
 	dir := harness.Dir(t.TempDir())
 
-	for _, mix := range nemesis.Mixes() {
+	for _, mix := range scenes.Mixes() {
 		faults, err := mix.Plan(rand.New(rand.NewPCG(1, 3)), nemesis.Profile{Nodes: nodes, Kinds: nemesis.Kinds(), Duration: time.Minute})
 		if err != nil { // the profile needs more of the store
 			continue

@@ -17,7 +17,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/internal/sim/catalogue"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/node/bugs"
 )
 
@@ -57,7 +57,7 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 		"inject these `KINDS` of fault at random times, or none; senkei faults lists the kinds. "+
 			"This replaces the default scenes, which a run of 15s or more has")
 	flags.StringVar(&o.Profile, "profile", "",
-		"choose the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(nemesis.Mixes(), mixName)+
+		"choose the faults from the profile `NAME` instead of --nemesis: "+textfmt.JoinNames(scenes.Mixes(), mixName)+
 			"; or from a scene that senkei faults lists")
 	AddSkipFlag(flags, o)
 	AddDiskFlag(flags, &o.Disk)
@@ -88,7 +88,7 @@ func AddDiskFlag(flags *pflag.FlagSet, model *string) {
 		"and journal in that of ext4 and XFS (default: posix)")
 }
 
-func mixName(m nemesis.Mix) string { return m.Name }
+func mixName(m scenes.Mix) string { return m.Name }
 
 // AddSystemFlags adds the flags that select the system under test and its binaries.
 func AddSystemFlags(flags *pflag.FlagSet, o *runsetup.Options) {

@@ -26,6 +26,8 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
+	"senkei/nemesis/schedulefile"
 	"senkei/workloads"
 )
 
@@ -147,7 +149,7 @@ func (o *Options) ApplyDefaults(sys systems.System, explicit Explicit) error {
 	switch {
 	case explicit.Nemesis:
 	case o.Runtime == harness.Virtual && o.Profile == "" && o.ScheduleFile == "":
-		o.Profile = nemesis.MixedProfile
+		o.Profile = scenes.MixedProfile
 	case sys.IsRunning():
 		o.Nemesis = nil // an existing cluster gets no faults by default
 	case o.getsScenes(sys):
@@ -205,7 +207,7 @@ func (o *Options) Check(sys systems.System) error {
 		o.Nemesis = nil
 	}
 	kinds := systems.FaultKinds(sys)
-	named, err := kinds.KindNames(o.Nemesis)
+	named, err := schedulefile.KindNames(kinds, o.Nemesis)
 	if err != nil {
 		return unknownFaultError(strings.Join(o.Nemesis, ","), err)
 	}
@@ -259,7 +261,7 @@ func unknownFaultError(value string, why error) error {
 		return usage.Errorf("--nemesis takes kinds of faults; to run a schedule file, use --schedule %s",
 			textfmt.ShellQuote(value))
 	}
-	if _, err := nemesis.FindMix(value); err == nil {
+	if _, err := scenes.FindMix(nil, value); err == nil {
 		return usage.Errorf("--nemesis takes kinds of faults; to run a profile, use --profile %s", value)
 	}
 	return usage.Errorf("--nemesis takes kinds of faults, or none: %w", why)

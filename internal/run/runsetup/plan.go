@@ -28,6 +28,8 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
+	"senkei/nemesis/schedulefile"
 	"senkei/workloads"
 )
 
@@ -144,7 +146,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	t := o.Test
 	t.Name = sys.Name + "-" + o.Workload
 	t.Runtime = runtime
-	t.Profile = nemesis.SceneID(t.Profile)
+	t.Profile = scenes.ID(t.Profile)
 	t.Started = time.Now().UTC()
 	t.Owner = owner.Self()
 	if o.Bug != "" {
@@ -315,11 +317,11 @@ func (f *ScheduleText) Parse(
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
 		CrashStop: t.Crash == harness.CrashStop,
 	}
-	s, notes, err := run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
-	if short, ok := errors.AsType[*nemesis.ShortRunError](err); ok && mayExtend {
+	s, notes, err := schedulefile.ReadWithNotes(run, bytes.NewReader(f.text), possible)
+	if short, ok := errors.AsType[*schedulefile.ShortRunError](err); ok && mayExtend {
 		run.Duration = short.Enough
 		t.Time = harness.Duration(short.Enough)
-		s, notes, err = run.ReadScheduleWithNotes(bytes.NewReader(f.text), possible)
+		s, notes, err = schedulefile.ReadWithNotes(run, bytes.NewReader(f.text), possible)
 	}
 	if err == nil && t.HasOnlyProgram() {
 		err = checkNeedsNoClients(s)

@@ -9,6 +9,8 @@ import (
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
+	"senkei/nemesis/schedulefile"
 )
 
 // resolveSkip checks the words of --skip, and replaces them with the names that Senkei prints.
@@ -38,7 +40,7 @@ func rejoinSceneNames(words []string, kinds nemesis.Table) (joined []string) {
 	for _, word := range words {
 		if last := len(joined) - 1; last >= 0 {
 			whole := strings.TrimSpace(joined[last]) + ", " + strings.TrimSpace(word)
-			if _, isScene := kinds.FindScene(whole); isScene {
+			if _, isScene := scenes.Find(kinds, whole); isScene {
 				joined[last] = whole
 				continue
 			}
@@ -53,12 +55,12 @@ func findSkipName(word string, kinds nemesis.Table) (name string, ok bool) {
 	if slices.Contains(kinds.Names(), word) {
 		return word, true
 	}
-	if _, isScene := kinds.FindScene(word); isScene {
-		return nemesis.SceneName(word), true
+	if _, isScene := scenes.Find(kinds, word); isScene {
+		return scenes.Name(word), true
 	}
 
 	// The word may be a synonym of a kind.
-	meant, err := kinds.KindNames([]string{word})
+	meant, err := schedulefile.KindNames(kinds, []string{word})
 	if err != nil || !slices.Contains(kinds.Names(), meant[0]) {
 		return "", false
 	}
@@ -67,13 +69,13 @@ func findSkipName(word string, kinds nemesis.Table) (name string, ok bool) {
 
 // SceneNames returns the names by which users choose the scenes of kinds.
 func SceneNames(kinds nemesis.Table) []string {
-	return textfmt.Names(kinds.Scenes(), func(scene nemesis.Mix) string { return nemesis.SceneName(scene.Name) })
+	return textfmt.Names(scenes.List(kinds), func(scene scenes.Mix) string { return scenes.Name(scene.Name) })
 }
 
 func unknownSkipError(word string, kinds nemesis.Table) error {
 	names := append(kinds.Names(), SceneNames(kinds)...)
 
-	near, _, _ := kinds.Meaning(word) // the word may name a variant of a kind
+	near, _, _ := schedulefile.Meaning(kinds, word) // the word may name a variant of a kind
 	if !slices.Contains(names, near) {
 		near = spelling.Nearest(word, names)
 	}

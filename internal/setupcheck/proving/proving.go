@@ -103,7 +103,7 @@ func (r *Row) run(ctx context.Context, c cluster.Cluster, bound nemesis.Fault) e
 	if _, probed := bound.(nemesis.Probed); !probed {
 		return errNoProbe
 	}
-	confirm := func(want nemesis.Wanted, saw *string) func(context.Context) error {
+	confirm := func(want nemesis.FaultState, saw *string) func(context.Context) error {
 		return func(ctx context.Context) (err error) {
 			*saw, err = nemesis.Confirm(ctx, c, bound, want)
 			return err
@@ -111,7 +111,7 @@ func (r *Row) run(ctx context.Context, c cluster.Cluster, bound nemesis.Fault) e
 	}
 	err := runTimed(ctx, c, &r.Inject, func(ctx context.Context) error { return bound.Inject(ctx, c) })
 	if err == nil {
-		err = runTimed(ctx, c, &r.See, confirm(nemesis.InForce, &r.Saw))
+		err = runTimed(ctx, c, &r.See, confirm(nemesis.Active, &r.Saw))
 	}
 	heal := runTimed(context.WithoutCancel(ctx), c, &r.Heal, func(ctx context.Context) error {
 		return bound.Heal(ctx, c)

@@ -17,6 +17,7 @@ import (
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/tally"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Many descriptions fit only numbers, and many stores limit the size of a value. Neither is a bug. So before the first
@@ -118,7 +119,7 @@ func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProb
 // probeRecovery kills all nodes of a store that takes long values, if the sweep's own seeds may do so.
 func (s *sweeper) probeRecovery(ctx context.Context, kind valueKind) (*valueProbe, error) {
 	faults := experiment.Spec{Test: s.Setup.Test}.Control().Faults
-	if s.Setup.Profile != nemesis.MixedProfile || len(faults) == 0 || !s.canRestartNodes() {
+	if s.Setup.Profile != scenes.MixedProfile || len(faults) == 0 || !s.canRestartNodes() {
 		return &valueProbe{}, nil
 	}
 

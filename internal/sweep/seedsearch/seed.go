@@ -20,7 +20,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -115,8 +115,8 @@ func (s *sweeper) runOpening(ctx context.Context, setup runsetup.Options, scene 
 	setup.Profile = scene
 	setup.Rate = openingRate
 	setup.Time = harness.Duration(openingTime)
-	if scene == nemesis.AvailabilityScene {
-		setup.Time = harness.Duration(nemesis.AvailabilityRunTime(setup.RecoveryTime()))
+	if scene == scenes.Availability {
+		setup.Time = harness.Duration(scenes.AvailabilityRunTime(setup.RecoveryTime()))
 	}
 	return s.runSetup(ctx, setup)
 }
@@ -129,7 +129,7 @@ func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options)
 		return nil, nil
 	}
 
-	r, err := s.runOpening(ctx, setup, nemesis.AvailabilityScene)
+	r, err := s.runOpening(ctx, setup, scenes.Availability)
 	switch {
 	case errors.As(err, new(usage.Error)): // the scene is skipped, or does not suit the store
 		return nil, nil
@@ -147,7 +147,7 @@ func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options)
 func (s *sweeper) hasOutages() bool {
 	d := s.system.Description
 	isPromised := s.Setup.MajorityServes || d != nil && d.MajorityServes()
-	return isPromised && s.Setup.Profile == nemesis.MixedProfile
+	return isPromised && s.Setup.Profile == scenes.MixedProfile
 }
 
 // canRestartNodes reports whether the store's promise lets a killed node return. If not, a single node could never crash,
@@ -274,7 +274,7 @@ func (s *sweeper) drawLoad(rng *rand.Rand, setup runsetup.Options) (rate float64
 	rate = cmp.Or(setup.Rate, rates[rng.IntN(len(rates))])
 	length = lengths[rng.IntN(len(lengths))]
 	if s.hasOutages() && rng.IntN(lastingOutageOneIn) == 0 {
-		return lastingOutageRate, nemesis.OutageRunTime(setup.RecoveryTime())
+		return lastingOutageRate, scenes.OutageRunTime(setup.RecoveryTime())
 	}
 	return rate, max(lengths[0], min(length, time.Duration(opsMax/rate)*time.Second))
 }
@@ -332,7 +332,7 @@ func repeatCommand(command cmdline.Command, t harness.Test) cmdline.Command {
 	}
 	command = command.Flag("runtime", t.Runtime)
 	if t.Profile != "" { // otherwise the command names a schedule
-		command = command.Flag("profile", nemesis.SceneName(t.Profile))
+		command = command.Flag("profile", scenes.Name(t.Profile))
 	}
 	return command.Flag("workload", t.Workload).
 		Flag("nodes", len(t.Nodes)).Flag("rate", t.Rate).Flag("time", time.Duration(t.Time)).Flag("seed", t.Seed)

@@ -20,6 +20,7 @@ import (
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 type outcome = experimenttest.Outcome
@@ -35,7 +36,7 @@ func newSweep(t *testing.T, first, last uint64) (Sweep, systems.System) {
 	}
 
 	test := harness.Test{
-		System: systems.Reference, Runtime: harness.Virtual, Workload: "register", Profile: nemesis.MixedProfile,
+		System: systems.Reference, Runtime: harness.Virtual, Workload: "register", Profile: scenes.MixedProfile,
 		Clients: 4, Keys: 1, OpsPerKey: runsetup.DefaultOpsPerKey, OpTimeout: harness.Duration(time.Second), ValueBytes: 8,
 	}
 	return Sweep{Setup: runsetup.Options{Test: test, NodeCount: 3}, First: first, Last: last}, sys
@@ -196,11 +197,11 @@ func TestTheFirstSeedGivesWayToAFailedTestOfAvailability(t *testing.T) {
 		require.NoError(t, err)
 		return reported[0].Spec.Test.Profile
 	}
-	require.Equal(t, nemesis.MixedProfile, firstProfile(experimenttest.Passes()))
-	require.Equal(t, nemesis.AvailabilityScene, firstProfile(experimenttest.Fails(lostWrite)))
+	require.Equal(t, scenes.MixedProfile, firstProfile(experimenttest.Passes()))
+	require.Equal(t, scenes.Availability, firstProfile(experimenttest.Fails(lostWrite)))
 
 	w.Setup.Skip = nemesis.Skip{"kill"}
-	require.Equal(t, nemesis.MixedProfile, firstProfile(experimenttest.Fails(lostWrite)))
+	require.Equal(t, scenes.MixedProfile, firstProfile(experimenttest.Fails(lostWrite)))
 }
 
 func TestASingleNodesFailureCountsIfItsCalmRunOverstays(t *testing.T) {
@@ -229,7 +230,7 @@ func TestASingleNodesFailureCountsIfItsCalmRunOverstays(t *testing.T) {
 func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 	w, sys := newSweep(t, 1, 100)
 	for range 6 {
-		w.Openings = append(w.Openings, nemesis.Table(nil).Scenes()[0].Name)
+		w.Openings = append(w.Openings, scenes.List(nil)[0].Name)
 	}
 	reported, err := play(t, w, sys, &experiment.Loop{Deadline: time.Now()}, passes)
 	require.NoError(t, err)
@@ -238,7 +239,7 @@ func TestTheOpeningsArePlayedEvenWithoutTime(t *testing.T) {
 
 func TestNoOpeningIsOwedOnceOneHasOverstayed(t *testing.T) {
 	w, sys := newSweep(t, 1, 100)
-	w.Openings = slices.Repeat([]string{nemesis.Table(nil).Scenes()[0].Name}, 6)
+	w.Openings = slices.Repeat([]string{scenes.List(nil)[0].Name}, 6)
 
 	synctest.Test(t, func(t *testing.T) {
 		loop := &experiment.Loop{Jobs: 2, Deadline: time.Now().Add(time.Minute)}

@@ -17,6 +17,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/node/bugs"
 )
 
@@ -50,7 +51,7 @@ var argumentKinds = []argumentKind{
 	{"a schedule", yamlWith(`^ *- +\{? *(at|fault):`), []string{"--schedule"}, []string{"run --schedule"}},
 	{"a known store", isKnownSystem, systemTakers, []string{"run"}},
 	{"a fault", nameIn(findFaultKind), nil, []string{"faults show", "run --nemesis"}},
-	{"a scene or profile", nameIn(nemesis.FindMix), nil, []string{"faults show", "run --profile"}},
+	{"a scene or profile", nameIn(findMix), nil, []string{"faults show", "run --profile"}},
 	{"a workload", nameIn(usage.FindWorkload), nil, []string{"run --workload"}},
 	{"a built-in bug", nameIn(bugs.Get), planTakers, []string{"bugs show", "run --bug"}},
 }
@@ -140,6 +141,8 @@ func isHistoryFile(arg string) bool {
 }
 
 func isKnownSystem(arg string) bool { return slices.Contains(systems.Names(), arg) && isNoPath(arg) }
+
+func findMix(name string) (scenes.Mix, error) { return scenes.FindMix(nil, name) }
 
 func findFaultKind(name string) (nemesis.Kind, error) { return nemesis.Kinds().Named(name) }
 

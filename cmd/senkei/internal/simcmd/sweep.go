@@ -20,7 +20,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/tally"
 	"senkei/internal/sweep"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/node/marks"
 	"senkei/workloads"
 )
@@ -64,7 +64,7 @@ func (f *Flags) faultSource() string {
 	if path := f.virtual.ScheduleFile; path != "" {
 		return "schedule " + textfmt.Escape(path)
 	}
-	return "profile " + nemesis.SceneName(f.Profile)
+	return "profile " + scenes.Name(f.Profile)
 }
 
 // addSkippedSeeds says how to go on with the seeds for which the budget had no time.

@@ -20,7 +20,7 @@ import (
 	"senkei/internal/run/usage"
 	"senkei/internal/sweep"
 	"senkei/internal/sweep/seedsearch"
-	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -55,7 +55,7 @@ func (f *Flags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems
 		f.Profile = ""
 		err = cli.RefuseFlags(flags, "draws the faults, which --schedule fixes: leave out one of them", "profile")
 	case !flags.Changed("profile"):
-		f.Profile = nemesis.MixedProfile
+		f.Profile = scenes.MixedProfile
 	}
 	if err := cmp.Or(err, usage.CheckRange("--jobs", f.Jobs, 1, 256), f.Limits.Validate(), f.validateCover(),
 		cli.RefuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {

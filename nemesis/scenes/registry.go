@@ -1,0 +1,95 @@
+package scenes
+
+import (
+	"slices"
+
+	"senkei/nemesis"
+)
+
+// This file is the registry of scenes. Everything that lists scenes or takes the name of one goes through it, so a name
+// that Senkei prints works in every input. A scene comes from one of three sources:
+//
+//   - The built-in scenes are those of protocolScenes, recoveryScenes and addressScenes, and availabilityScene. To add
+//     one, append it to its list. A scene of the protocol also needs a place in the order of package hunt.
+//   - Each maintenance request of a store has a few scenes; see scenesOf.
+//   - Each disk call has crash points, whose names describe them in full; see [CrashPoint]. They are too many to list.
+
+var builtIn = slices.Concat(protocolScenes, recoveryScenes, addressScenes, []scene{availabilityScene})
+
+// List returns the built-in scenes, and then those of the maintenance requests in t. A scene is a short sequence of
+// faults that protocol events trigger, such as "kill the leader, then cut off its successor". Each is returned as a
+// [Mix] that repeats the scene for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and
+// [Script] also accept the name that Senkei prints, such as "isolate-all".
+func List(t nemesis.Table) []Mix {
+	var all []Mix
+	for _, s := range allScenes(t) {
+		all = append(all, s.mix())
+	}
+	return all
+}
+
+// Find returns the scene with the given name, printed or stored. That is one of [List], or a [CrashPoint].
+func Find(t nemesis.Table, name string) (Mix, bool) {
+	s, ok := findScene(t, name)
+	if !ok {
+		return Mix{}, false
+	}
+	return s.mix(), true
+}
+
+// Name returns the name that Senkei prints for a scene that runs store under id, such as "isolate-all" for
+// "diaspora". It returns any other text unchanged.
+func Name(id string) string {
+	if s, ok := findAmong(builtIn, id); ok {
+		return s.name
+	}
+	return id
+}
+
+// ID is the inverse of [Name].
+func ID(name string) string {
+	if s, ok := findAmong(builtIn, name); ok {
+		return s.storedName()
+	}
+	return name
+}
+
+func allScenes(t nemesis.Table) []scene {
+	all := slices.Clone(builtIn)
+	for _, k := range t {
+		if _, isMaintenance := k.Zero().(nemesis.Maintenance); isMaintenance {
+			all = append(all, scenesOf(k)...)
+		}
+	}
+	return all
+}
+
+func findScene(t nemesis.Table, name string) (scene, bool) {
+	if s, ok := findAmong(allScenes(t), name); ok {
+		return s, true
+	}
+	return parseCrashPoint(name)
+}
+
+// scenesNamed returns the scenes with these names, in the order of the names. It skips unknown names.
+func scenesNamed(t nemesis.Table, names []string) []scene {
+	var named []scene
+	for _, name := range names {
+		if s, ok := findScene(t, name); ok {
+			named = append(named, s)
+		}
+	}
+	return named
+}
+
+func findAmong(scenes []scene, name string) (scene, bool) {
+	for _, s := range scenes {
+		if s.name == name || s.storedName() == name {
+			return s, true
+		}
+	}
+	return scene{}, false
+}
+
+// mix returns the profile that repeats the scene for a whole run.
+func (s scene) mix() Mix { return Mix{Name: s.storedName(), Summary: s.summary, scenes: []scene{s}} }
