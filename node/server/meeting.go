@@ -177,7 +177,7 @@ func (m meeting) isWitnessOfSoleFounder() bool {
 		return m.peerListsUs
 	}
 
-	// A sole founder derives the cluster ID from its disk's name. In release 7, it used the cluster's name.
+	// A sole founder derives the cluster ID from its disk's name. In release 1079166e, it used the cluster's name.
 	alone := m.status.Configuration
 	return m.theirs.clusterID == deriveClusterID(m.theirs.disks[m.us], alone) ||
 		m.theirs.clusterID == deriveClusterID(m.clusterName, alone)
@@ -218,7 +218,7 @@ func (m meeting) disksConflict() bool {
 	return len(disputed) > 0
 }
 
-// isUnexpectedWithoutID reports whether the peer runs release 6 or older, and could come from anywhere. It is expected
+// isUnexpectedWithoutID reports whether the peer runs a release without cluster IDs, and could come from anywhere. It is expected
 // if we know its disk, or if it is a member.
 func (m meeting) isUnexpectedWithoutID() bool {
 	if m.theirs.clusterID != "" || m.ours.clusterID == "" || m.knowsPeer() {
