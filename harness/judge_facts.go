@@ -23,7 +23,6 @@ import (
 	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/nemesis"
-	"senkei/nemesis/scenes"
 )
 
 // This file gathers the facts about a failure from the files of its run. No verdict depends on them, so a file that
@@ -43,15 +42,6 @@ func playsOf(s nemesis.Schedule) (plays []facts.Play) {
 		default:
 			plays = append(plays, facts.Play{Scene: step.Scene, First: i + 1, Last: i + 1})
 		}
-	}
-	return plays
-}
-
-// withSceneNames returns stored plays with the names that Senkei prints for their scenes.
-func withSceneNames(stored []facts.Play) (plays []facts.Play) {
-	for _, p := range stored {
-		p.Scene = scenes.Name(p.Scene)
-		plays = append(plays, p)
 	}
 	return plays
 }
@@ -97,7 +87,7 @@ func (j *runJudge) gatherFacts(ctx context.Context, r Result, h *parallel.Histor
 	cuts, err1 := j.dir.PowerCuts()
 	polls, err2 := files.ReadObservations()
 	run := facts.Run{
-		Verdict: r.Checks, Faults: h.Faults, Plays: withSceneNames(t.Plays), PowerCuts: cuts,
+		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts,
 		Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
 		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },

@@ -8,7 +8,6 @@ import (
 
 	"senkei/history"
 	"senkei/nemesis"
-	"senkei/nemesis/scenes"
 )
 
 func TestNoDrawnScheduleHasWhatIsSkipped(t *testing.T) {
@@ -21,7 +20,7 @@ func TestNoDrawnScheduleHasWhatIsSkipped(t *testing.T) {
 				s, err := Plan(test, nemesis.Kinds(), nil)
 				require.NoError(t, err)
 				for _, step := range s {
-					if scenes.Name(step.Scene) == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
+					if step.Scene == name || step.Fault != nil && (nemesis.Skip{name}).Covers(step.Fault) {
 						n++
 					}
 				}

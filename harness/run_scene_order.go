@@ -29,14 +29,13 @@ const (
 // needsPlay reports whether a default run with the workload w needs a scene that has had so many plays. It needs the basic
 // scenes first, then the one for locks or further pauses, and then those that aim at a situation of Raft.
 func (r *run) needsPlay(w workloads.Workload, scene string, plays int) bool {
-	name := scenes.Name(scene)
-	if plays == 0 && slices.Contains(basicScenes, name) {
+	if plays == 0 && slices.Contains(basicScenes, scene) {
 		return true
 	}
-	if takesLocks(w) && !slices.Contains(r.injector.Played(), scenes.ID(lockScene)) {
-		return plays == 0 && name == lockScene
+	if takesLocks(w) && !slices.Contains(r.injector.Played(), lockScene) {
+		return plays == 0 && scene == lockScene
 	}
-	if name == pauseScene && r.needsPause(w, plays) {
+	if scene == pauseScene && r.needsPause(w, plays) {
 		return true
 	}
 	return r.situations.NeedsPlay(scene, plays)

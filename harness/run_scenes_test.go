@@ -76,7 +76,7 @@ func TestScenesAbandonMissingTriggers(t *testing.T) {
 	for i := range 200 {
 		step := nemesis.Step{At: time.Duration(i) * time.Second, For: time.Second, Fault: kill, Scene: "sudden", After: nemesis.Events{"1ms"}}
 		if i%2 == 0 {
-			step.Scene, step.After = scenes.ID("kill-leader-uncommitted"), nemesis.Events{nemesis.Uncommitted}
+			step.Scene, step.After = "kill-leader-uncommitted", nemesis.Events{nemesis.Uncommitted}
 		}
 		s = append(s, step)
 	}

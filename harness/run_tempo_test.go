@@ -104,7 +104,7 @@ func TestAStoreThatNeverServesGetsNoFaults(t *testing.T) {
 func TestASceneWaitsUntilTheStoreServesAgain(t *testing.T) {
 	s := &sluggishStore{fake: newFake(), afterRestart: 30 * time.Second}
 	test, _, h := runSluggish(t, s, time.Hour, playScenes(t, "kill-majority", "kill-majority"))
-	require.Equal(t, []string{scenes.ID("kill-majority"), scenes.ID("kill-majority")}, test.Played)
+	require.Equal(t, scenes.Names{"kill-majority", "kill-majority"}, test.Played)
 	require.Greater(t, h.Faults[1].Start, h.Faults[0].End+30*time.Second)
 	require.Less(t, s.now, 100*time.Second, "the run ends once its scenes are played")
 }

@@ -84,7 +84,7 @@ type Test struct {
 	// The kinds of operation that were left out of the workload because the system does not support them.
 	Without []history.Func   `json:"without,omitempty" part:"setting"`
 	Nemesis []string         `json:"nemesis" part:"setting"`           // fault kinds; each must be applied at least once
-	Profile string           `json:"profile,omitempty" part:"setting"` // a predefined mix of faults; see scenes.Mixes
+	Profile string           `json:"profile,omitempty" part:"setting"` // one of scenes.Mixes, or a scene; runs store its ID
 	Nodes   []history.NodeID `json:"nodes" part:"setting"`
 	// Skip lists the kinds of fault and the scenes that the user left out.
 	Skip nemesis.Skip `json:"skip,omitempty" part:"setting"`
@@ -241,7 +241,7 @@ type Test struct {
 	// Plays says which steps of the planned schedule belong to which scene.
 	Plays []facts.Play `json:"plays,omitempty" part:"derived"`
 	// Played lists the scenes that were played to their end, with every fault in force.
-	Played []string `json:"played,omitempty" part:"outcome"`
+	Played scenes.Names `json:"played,omitempty" part:"outcome"`
 	// Situations says which of the situations that Raft has rules for were seen. It is empty if the run looked for none.
 	Situations []report.Situation `json:"situations,omitempty" part:"outcome"`
 	// Failover is set if the other nodes were seen to take over while a fault held their leader.

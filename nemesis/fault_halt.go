@@ -193,3 +193,14 @@ func (f Halt[H]) Probe(ctx context.Context, c cluster.Cluster, want FaultState) 
 func (f Halt[H]) Damage() Damage { return Damage{Nodes: f.Targets.Names, Whole: true} }
 
 func (f Halt[H]) Check() error { return f.Targets.Check() }
+
+// EndsProcesses reports whether f is a [Kill], a [Terminate] or a [Power]. These end the processes of their targets as they
+// are injected, whereas a [Crash] waits for its crash point.
+func EndsProcesses(f Fault) bool {
+	switch f.(type) {
+	case Kill, Terminate, Power:
+		return true
+	default:
+		return false
+	}
+}

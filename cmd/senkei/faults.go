@@ -179,7 +179,7 @@ func showWord(ctx context.Context, out io.Writer, s systems.System, word string)
 
 // showMix prints a profile's summary. For a scene, it adds the steps of one play.
 func showMix(out io.Writer, mix scenes.Mix, kinds nemesis.Table) error {
-	name := scenes.Name(mix.Name)
+	name := mix.Name
 	fmt.Fprintf(out, "%s: %s\n\nTo play it: `%s`\n", name, mix.Summary, cmdline.Senkei("run").Flag("profile", name))
 	if _, isScene := scenes.Find(kinds, name); !isScene {
 		return nil
@@ -195,8 +195,8 @@ func showMix(out io.Writer, mix scenes.Mix, kinds nemesis.Table) error {
 		return usage.Errorf("the scene cannot be played: %w", err)
 	}
 
-	if mix.Name != name {
-		fmt.Fprintf(out, "JSON and stored runs call this scene %s.\n", mix.Name)
+	if id := scenes.ID(name); id != name {
+		fmt.Fprintf(out, "JSON and stored runs call this scene %s.\n", id)
 	}
 	fmt.Fprint(out, "\nOne play on three nodes, as a schedule:\n")
 	return nemesis.WriteSchedule(terminal.AsCode(out), steps)

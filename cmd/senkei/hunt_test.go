@@ -98,7 +98,7 @@ func attackNames(t *testing.T, sys systems.System) []string {
 		schedule, err := harness.Plan(test, kinds, nil)
 		require.NoError(t, err)
 		for _, step := range schedule {
-			names[scenes.Name(step.Scene)] = true
+			names[step.Scene] = true
 		}
 	}
 	delete(names, "")

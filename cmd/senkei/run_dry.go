@@ -87,12 +87,12 @@ func scenesOf(s nemesis.Schedule) []scenes.Mix {
 func printScenes(out io.Writer, mixes []scenes.Mix) {
 	width := 0
 	for _, scene := range mixes {
-		width = max(width, len(scenes.Name(scene.Name)))
+		width = max(width, len(scene.Name))
 	}
 
 	fmt.Fprintln(out)
 	for _, scene := range mixes {
-		fmt.Fprintf(terminal.AsCode(out), "%-*s  %s\n", width, scenes.Name(scene.Name), scene.Summary)
+		fmt.Fprintf(terminal.AsCode(out), "%-*s  %s\n", width, scene.Name, scene.Summary)
 	}
 	fmt.Fprintln(out)
 
@@ -114,7 +114,7 @@ func printSteps(out io.Writer, s nemesis.Schedule, end time.Duration) error {
 		step := s[i]
 		beginsScene := step.Scene != "" && (step.Scene != previous.Scene || step.At != previous.At)
 		if beginsScene {
-			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, scenes.Name(step.Scene))
+			fmt.Fprintf(w, "\tnot before %s\t\tscene %s:\n", step.At, step.Scene)
 			step.After = step.After[1:] // the scene's own start
 		}
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\n", i+1, describeStepStart(step), describeStepLength(step, end), describeStep(step))

@@ -1,6 +1,8 @@
 package hunt
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -14,7 +16,7 @@ import (
 
 // Attack is one scene or crash point, under one workload and on a cluster of one size.
 type Attack struct {
-	Name     string `json:"name"` // of a scene, its ID; see [Attack.Title]
+	Name     string `json:"name"` // JSON has the ID of a scene
 	Workload string `json:"workload"`
 	Nodes    int    `json:"nodes"`
 	Status   Status `json:"status"`
@@ -34,6 +36,22 @@ type Attack struct {
 	killsForGood bool
 	// swapsAddresses is set if nodes return at each other's addresses.
 	swapsAddresses bool
+}
+
+// MarshalJSON writes the attack with the ID of its scene.
+func (a *Attack) MarshalJSON() ([]byte, error) {
+	type plain Attack // without this method
+	stored := plain(*a)
+	if a.kind == "" {
+		stored.Name = scenes.ID(a.Name)
+	}
+
+	// The caller's encoder decides whether to escape a reason such as "n1>n2".
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(stored)
+	return text.Bytes(), err
 }
 
 // Status is what became of an attack.
@@ -95,17 +113,9 @@ func (a *Attack) record(o tally.Outcome, completed bool, v checker.Verdict) {
 // hasFailed reports whether a run with the outcome o had a violation or a known failure.
 func hasFailed(o tally.Outcome) bool { return o == tally.Violated || o == tally.Known }
 
-// Title returns the attack's name for people.
-func (a *Attack) Title() string {
-	if a.kind != "" {
-		return a.kind
-	}
-	return scenes.Name(a.Name)
-}
-
 // subject names the attack's series in Hunt.subjects.
 func (a *Attack) subject() string {
-	return fmt.Sprintf("%s (%s on %s)", a.Title(), a.Workload, textfmt.Count(a.Nodes, "node"))
+	return fmt.Sprintf("%s (%s on %s)", a.Name, a.Workload, textfmt.Count(a.Nodes, "node"))
 }
 
 func (a *Attack) isRuledOut() bool { return a.Status == Impossible || a.Status == Skipped }

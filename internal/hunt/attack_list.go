@@ -134,7 +134,7 @@ func (h *Hunt) addAddressSwaps(t harness.Test) {
 }
 
 // skips reports whether the user has left out a crash point, or one of the description's own faults. For the other
-// attacks, package nemesis tells.
+// attacks, package scenes tells.
 func (h *Hunt) skips(a *Attack) bool {
 	skip := h.Setup.Skip
 	if a.crash == nil {

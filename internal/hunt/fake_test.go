@@ -26,7 +26,6 @@ import (
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
-	"senkei/nemesis/scenes"
 )
 
 // This file plays whole hunts on a fake store, on the virtual time of package synctest. Nothing is built or started.
@@ -46,7 +45,7 @@ type fakeRun struct {
 	number    int
 	test      harness.Test
 	schedule  nemesis.Schedule
-	scenes    []string // by their printed names, each once
+	scenes    []string // each once
 	disks     bool
 	neighbors int // the runs that are under way
 	began     time.Time
@@ -207,7 +206,7 @@ func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 		startTime: time.Second, rate: 1000, killed: "n1", sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
 	}
 	for _, step := range r.schedule {
-		if name := scenes.Name(step.Scene); name != "" && !r.has(name) {
+		if name := step.Scene; name != "" && !r.has(name) {
 			r.scenes = append(r.scenes, name)
 		}
 	}
@@ -281,7 +280,7 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 		}
 		serve(r.sceneTime)
 		if scene != r.stuck && ctx.Err() == nil {
-			recorded.Played = append(recorded.Played, scenes.ID(scene))
+			recorded.Played = append(recorded.Played, scene)
 		}
 	}
 
@@ -341,7 +340,7 @@ func (f *fakeHunt) said(text string) []string {
 
 // statusOf returns the status of the first attack with this title.
 func statusOf(o Outcome, title string) Status {
-	return o.Attacks[slices.IndexFunc(o.Attacks, func(a *Attack) bool { return a.Title() == title })].Status
+	return o.Attacks[slices.IndexFunc(o.Attacks, func(a *Attack) bool { return a.Name == title })].Status
 }
 
 // behaves is the script of a correct store.

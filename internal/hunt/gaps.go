@@ -46,7 +46,7 @@ func (h *Hunt) addGaps() {
 func (h *Hunt) warnOfUndecidedSwaps() {
 	for _, a := range h.attacks {
 		if a.swapsAddresses && a.Status == Undecided {
-			h.tally.AddWarning(tally.Warning{Text: a.Title() + " stayed undecided. If nodes stopped serving in that run, " +
+			h.tally.AddWarning(tally.Warning{Text: a.Name + " stayed undecided. If nodes stopped serving in that run, " +
 				"check that the store looks its peers up again when their IP addresses change."})
 		}
 	}

@@ -55,7 +55,7 @@ func TestAHuntAccountsForEveryAttack(t *testing.T) {
 
 	status := map[string]Status{}
 	for _, a := range f.run(t).Attacks {
-		status[a.Workload+" "+a.Title()] = a.Status
+		status[a.Workload+" "+a.Name] = a.Status
 	}
 	require.Equal(t, Played, status["register isolate-leader-reads"], "a leader is guessed")
 	require.Equal(t, Skipped, status["register isolate-all"])

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"senkei/history"
-	"senkei/nemesis/scenes"
 	"senkei/workloads"
 )
 
@@ -130,10 +129,9 @@ func (a *Attack) scene() scene {
 		return scene{}
 	}
 
-	name := a.Title()
 	for _, rules := range order {
 		for _, s := range rules.scenes {
-			if s.name == name {
+			if s.name == a.Name {
 				return s
 			}
 		}
@@ -168,7 +166,7 @@ func orderedAttacks(all []workloads.Workload, nodes int, resizable bool, ownKind
 			for _, name := range order[s].scenesFor(all, i) {
 				if !listed[name] {
 					listed[name] = true
-					add(s, nodes, scenes.ID(name), "")
+					add(s, nodes, name, "")
 				}
 			}
 		}
@@ -179,7 +177,7 @@ func orderedAttacks(all []workloads.Workload, nodes int, resizable bool, ownKind
 		}
 		if resizable && nodes > 1 {
 			for _, name := range order[singleNode].onSingleNode {
-				add(singleNode, 1, scenes.ID(name), "")
+				add(singleNode, 1, name, "")
 			}
 		}
 		for _, kind := range ownKinds {

@@ -63,10 +63,9 @@ func TestACorrectStoreMustSurviveEveryAttack(t *testing.T) {
 	}
 }
 
-func TestEverySceneHasATitleThatFindsIt(t *testing.T) {
+func TestEverySceneIsFoundByItsName(t *testing.T) {
 	for _, a := range newHunt(t).attacks {
-		require.Contains(t, a.Title(), "-", "a title has several words, unlike the ID of an older scene")
-		mix, err := scenes.FindMix(nil, a.Title())
+		mix, err := scenes.FindMix(nil, a.Name)
 		require.NoError(t, err)
 		require.Equal(t, a.Name, mix.Name)
 	}
@@ -80,7 +79,7 @@ func TestEveryAttackHasANameThatIsAProfile(t *testing.T) {
 	require.Subset(t, names(h.attacks), []string{"hiccup", "defrag and a kill", "kill after rename of snap-*, without a restart"})
 
 	for _, a := range h.attacks {
-		mix, err := scenes.FindMix(systems.FaultKinds(h.System), a.Title())
+		mix, err := scenes.FindMix(systems.FaultKinds(h.System), a.Name)
 		require.NoError(t, err)
 		require.Equal(t, a.Name, mix.Name)
 	}
@@ -88,7 +87,10 @@ func TestEveryAttackHasANameThatIsAProfile(t *testing.T) {
 
 func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	h := newHunt(t)
-	require.Equal(t, []string{"aftershock", "napper", "stampede", "relapse", "hermit", "diaspora"}, names(h.nextAttacks()))
+	require.Equal(t, []string{
+		"power-cut-all-twice", "pause-leader-reads", "pause-follower-burst",
+		"kill-all-twice", "isolate-leader-reads", "isolate-all",
+	}, names(h.nextAttacks()))
 	for slices.ContainsFunc(h.attacks, (*Attack).isUntried) {
 		for _, a := range h.nextAttacks() {
 			a.beginTry().becomeCounted()
@@ -100,9 +102,9 @@ func TestEveryAttackIsTriedBeforeOneThatNeedsNoLuckIsRepeated(t *testing.T) {
 	for _, a := range h.attacks {
 		turns[fmt.Sprint(a.Workload, " ", a.Name, " ", a.Nodes)] = a.turnsUsed()
 	}
-	require.Equal(t, 1, turns["register exile 3"])
-	require.Equal(t, 2, turns["register hermit 3"])
-	require.Equal(t, 3, turns["register rivals 3"])
+	require.Equal(t, 1, turns["register isolate-leader-long 3"])
+	require.Equal(t, 2, turns["register isolate-leader-reads 3"])
+	require.Equal(t, 3, turns["register delay-all-kill-leader 3"])
 }
 
 func TestAddressesAreSwappedAloneRightAfterTheOpening(t *testing.T) {

@@ -42,7 +42,7 @@ func describeAttacks(attacks []*Attack) string {
 	var names []string
 	for _, a := range attacks {
 		if a.crash == nil {
-			names = append(names, a.Title())
+			names = append(names, a.Name)
 		}
 	}
 	if points := len(attacks) - len(names); points > 0 {

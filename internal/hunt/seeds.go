@@ -132,7 +132,7 @@ func (h *Hunt) recordScenes(recorded harness.Test, result harness.Result) {
 	outcome := tally.OutcomeOf(result.Checks).Given(h.Known, result.Failures)
 	for _, a := range h.attacks {
 		// An opening that breaks the store cannot be played to its end.
-		brokeStore := a.Name == recorded.Profile && !result.Signature.IsZero() && len(result.Faults) > 0
+		brokeStore := a.Name == scenes.Name(recorded.Profile) && !result.Signature.IsZero() && len(result.Faults) > 0
 		completed := slices.Contains(recorded.Played, a.Name) || brokeStore
 		lacksKill := a.killsForGood && len(recorded.Crashed) == 0 // a pause took its place
 		if completed && !lacksKill && a.Nodes == len(recorded.Nodes) {

@@ -36,7 +36,7 @@ func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 	return f
 }
 
-// profiles returns the printed names of the runs' profiles, in the order of their seeds.
+// profiles returns the names of the runs' profiles, in the order of their seeds.
 func profiles(runs []*fakeRun) (names []string) {
 	for _, r := range slices.SortedFunc(slices.Values(runs), func(a, b *fakeRun) int { return a.number - b.number }) {
 		names = append(names, scenes.Name(r.test.Profile))

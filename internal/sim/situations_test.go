@@ -49,10 +49,7 @@ func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_
 
 	test, err = dir.ReadTest()
 	require.NoError(t, err)
-	for _, scene := range test.Played {
-		played = append(played, scenes.Name(scene))
-	}
-	return result, played
+	return result, test.Played
 }
 
 // playSchedule runs the given faults on state machines, and judges the run.

@@ -62,7 +62,9 @@ func TestDrawnSchedulesStayWithinCrashStop(t *testing.T) {
 				require.NoError(t, err)
 
 				// Only these name a node whatever happens, and the run skips them if it is gone.
-				s = slices.DeleteFunc(s, func(s nemesis.Step) bool { return s.Scene == "heir" || s.Fault != nil && s.Fault.Kind() == "transfer" })
+				s = slices.DeleteFunc(s, func(s nemesis.Step) bool {
+					return s.Scene == "transfer-to-lagging-node" || s.Fault != nil && s.Fault.Kind() == "transfer"
+				})
 				crashed, hitLeader := playCrashes(t, p, s, rng)
 				most = max(most, len(crashed))
 				if hitLeader {

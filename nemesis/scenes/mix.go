@@ -100,7 +100,7 @@ func FindMix(t nemesis.Table, name string) (Mix, error) {
 
 	var names []string
 	for _, m := range append(Mixes(), List(t)...) {
-		names = append(names, Name(m.Name))
+		names = append(names, m.Name)
 	}
 	return Mix{}, fmt.Errorf("profile %.40q is unknown; choose one of %s", name, strings.Join(names, ", "))
 }

@@ -27,7 +27,6 @@ func twice(f nemesis.Fault) func(*draws, nemesis.Event, int) nemesis.Schedule {
 var protocolScenes = []scene{
 	{
 		name:        "kill-leader-uncommitted",
-		id:          "unsent",
 		summary:     "the leader dies with entries that it has appended and not committed",
 		kinds:       []string{"kill"},
 		needsStatus: true,
@@ -39,7 +38,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "drop-acks-kill-leader",
-		id:      "unheard",
 		summary: "the others get the entries, but the leader does not hear that; then it dies",
 		kinds:   []string{"partition", "kill"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
@@ -53,7 +51,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:        "isolate-new-leader",
-		id:          "newcomer",
 		summary:     "a new leader is cut off as soon as it has acknowledged its first change",
 		kinds:       []string{"kill", "partition"},
 		needsStatus: true,
@@ -67,7 +64,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:     "kill-majority",
-		id:       "blackout",
 		summary:  "a majority dies within a second of an acknowledgement",
 		kinds:    []string{"kill"},
 		restarts: true,
@@ -80,7 +76,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "power-cut-majority",
-		id:      "outage",
 		summary: "a majority loses its power within a second of an acknowledgement",
 		kinds:   []string{"power"},
 		steps: func(d *draws, startDelay nemesis.Event, _ int) nemesis.Schedule {
@@ -92,7 +87,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "partition-member-change",
-		id:      "rebuilding",
 		summary: "links are cut while members change",
 		kinds:   []string{"member", "partition"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
@@ -106,7 +100,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "pause-isolate-leader",
-		id:      "sleeper",
 		summary: "the leader is paused, cut off meanwhile, and wakes up believing that it still leads",
 		kinds:   []string{"pause", "partition"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
@@ -129,7 +122,6 @@ var protocolScenes = []scene{
 	// client that is stuck in a write to A cannot send the read in step 3.
 	{
 		name: "delay-acks-to-leader",
-		id:   "echo",
 		summary: "messages to the leader are late, " +
 			"so it still gets old answers when the others already follow a new leader",
 		kinds:    []string{"delay", "partition"},
@@ -156,7 +148,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "lag-follower-kill-leader",
-		id:      "latecomer",
 		summary: "the leader dies as a follower returns that has missed much",
 		kinds:   []string{"partition", "kill"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
@@ -169,7 +160,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "transfer-to-lagging-node",
-		id:      "heir",
 		summary: "a node returns that has missed much, and the leadership is handed to it at once",
 		kinds:   []string{"partition", "transfer"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
@@ -183,14 +173,12 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "isolate-leader-kill-next",
-		id:      "leftovers",
 		summary: "the leader is cut off in a minority, and returns with the longest log as the new leader dies",
 		kinds:   []string{"partition", "kill"},
 		steps:   killAfterStranding,
 	},
 	{
 		name:         "delay-all-kill-leader",
-		id:           "rivals",
 		summary:      "leaders are cut off and killed while messages are so late that several nodes campaign",
 		kinds:        []string{"delay", "kill"},
 		steps:        electOverSlowLinks,
@@ -198,7 +186,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:     "restart-one-kill-leader",
-		id:       "blink",
 		summary:  "a node restarts within a moment of the leader's death",
 		kinds:    []string{"kill"},
 		restarts: true,
@@ -213,7 +200,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:     "kill-all-twice",
-		id:       "relapse",
 		summary:  "all nodes are killed at once, and again while they recover",
 		kinds:    []string{"kill"},
 		restarts: true,
@@ -221,21 +207,18 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "power-cut-all-twice",
-		id:      "aftershock",
 		summary: "all nodes lose their power at once, and again while they recover",
 		kinds:   []string{"power"},
 		steps:   twice(nemesis.Power{Targets: everyNode}),
 	},
 	{
 		name:    "isolate-leader-reads",
-		id:      "hermit",
 		summary: "the leader is cut off and gets only reads, while the others get writes",
 		kinds:   []string{"partition"},
 		steps:   readFromIsolatedLeader,
 	},
 	{
 		name:         pauseScene,
-		id:           "napper",
 		summary:      "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
 		kinds:        []string{"pause", "partition"},
 		optionalKind: "partition",
@@ -243,7 +226,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:         "kill-follower-twice",
-		id:           "straggler",
 		summary:      "a follower needs a snapshot, is killed again while it catches up, and is then made to lead",
 		kinds:        []string{"kill", "partition"},
 		restarts:     true,
@@ -253,7 +235,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "isolate-leader-long",
-		id:      "exile",
 		summary: "the leader is cut off for many election timeouts, and then returns",
 		kinds:   []string{"partition"},
 		steps: func(d *draws, startDelay nemesis.Event, _ int) nemesis.Schedule {
@@ -265,7 +246,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:     "isolate-all",
-		id:       "diaspora",
 		summary:  "every node is cut off from every other, so the followers return with high terms and old logs",
 		kinds:    []string{"partition"},
 		nodesMin: 3,
@@ -278,7 +258,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:         "pause-follower-burst",
-		id:           "stampede",
 		summary:      "a follower is paused in a burst, and again while it catches up, and is then made to lead",
 		kinds:        []string{"pause", "partition"},
 		nodesMin:     3,
@@ -287,7 +266,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:    "kill-leader-hold-locks",
-		id:      "holdout",
 		summary: "clients keep their sessions, and their locks, across the leader's death and return",
 		kinds:   []string{"kill"},
 		steps: func(d *draws, startDelay nemesis.Event, _ int) nemesis.Schedule {
@@ -305,7 +283,6 @@ var protocolScenes = []scene{
 	//  4. n2 is cut off, and clients see the state of a node that never restarted again.
 	{
 		name:     "elect-restarted-follower",
-		id:       "regent",
 		summary:  "a follower restarts, is made to lead, and is deposed again",
 		kinds:    []string{"kill", "partition"},
 		restarts: true,
@@ -325,7 +302,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:     "delay-follower-burst",
-		id:       "backlog",
 		summary:  "under a burst of load, messages to a follower come very late, and overtake each other",
 		kinds:    []string{"delay", "partition"},
 		nodesMin: 3,
@@ -339,7 +315,6 @@ var protocolScenes = []scene{
 	},
 	{
 		name:         "kill-pause-partition",
-		id:           "lottery",
 		summary:      "a kill, a pause and a partition, each with random targets",
 		kinds:        []string{"kill", "pause"},
 		restarts:     true,

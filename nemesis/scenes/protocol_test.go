@@ -21,7 +21,7 @@ func TestTheDefaultPlaysItsScenesInOrderWithoutALeaderOrDisks(t *testing.T) {
 	require.NoError(t, err)
 	var names []string
 	for _, step := range s {
-		names = append(names, Name(step.Scene))
+		names = append(names, step.Scene)
 	}
 	want := []string{
 		"pause-leader-reads", "kill-all-twice", Availability, "isolate-leader-kill-next", "pause-leader-reads",
@@ -56,7 +56,7 @@ func TestOnlyTheFirstPauseOfTheDefaultWaitsForAnIdleLeader(t *testing.T) {
 		s, err := mix.Plan(rand.New(rand.NewPCG(1, 3)), p)
 		require.NoError(t, err)
 		for _, step := range s {
-			if _, isPause := step.Fault.(nemesis.Pause); isPause && Name(step.Scene) == pauseScene {
+			if _, isPause := step.Fault.(nemesis.Pause); isPause && step.Scene == pauseScene {
 				loads = append(loads, step.Load)
 			}
 		}

@@ -18,8 +18,7 @@ var builtIn = slices.Concat(protocolScenes, recoveryScenes, addressScenes, []sce
 
 // List returns the built-in scenes, and then those of the maintenance requests in t. A scene is a short sequence of
 // faults that protocol events trigger, such as "kill the leader, then cut off its successor". Each is returned as a
-// [Mix] that repeats the scene for the whole run. Its Name is the one that runs store, such as "diaspora". [FindMix] and
-// [Script] also accept the name that Senkei prints, such as "isolate-all".
+// [Mix] that repeats the scene for the whole run.
 func List(t nemesis.Table) []Mix {
 	var all []Mix
 	for _, s := range allScenes(t) {
@@ -28,30 +27,13 @@ func List(t nemesis.Table) []Mix {
 	return all
 }
 
-// Find returns the scene with the given name, printed or stored. That is one of [List], or a [CrashPoint].
+// Find returns the scene with the given name or ID. That is one of [List], or a [CrashPoint].
 func Find(t nemesis.Table, name string) (Mix, bool) {
 	s, ok := findScene(t, name)
 	if !ok {
 		return Mix{}, false
 	}
 	return s.mix(), true
-}
-
-// Name returns the name that Senkei prints for a scene that runs store under id, such as "isolate-all" for
-// "diaspora". It returns any other text unchanged.
-func Name(id string) string {
-	if s, ok := findAmong(builtIn, id); ok {
-		return s.name
-	}
-	return id
-}
-
-// ID is the inverse of [Name].
-func ID(name string) string {
-	if s, ok := findAmong(builtIn, name); ok {
-		return s.storedName()
-	}
-	return name
 }
 
 func allScenes(t nemesis.Table) []scene {
@@ -65,7 +47,7 @@ func allScenes(t nemesis.Table) []scene {
 }
 
 func findScene(t nemesis.Table, name string) (scene, bool) {
-	if s, ok := findAmong(allScenes(t), name); ok {
+	if s, ok := findAmong(allScenes(t), Name(name)); ok {
 		return s, true
 	}
 	return parseCrashPoint(name)
@@ -84,7 +66,7 @@ func scenesNamed(t nemesis.Table, names []string) []scene {
 
 func findAmong(scenes []scene, name string) (scene, bool) {
 	for _, s := range scenes {
-		if s.name == name || s.storedName() == name {
+		if s.name == name {
 			return s, true
 		}
 	}
@@ -92,4 +74,4 @@ func findAmong(scenes []scene, name string) (scene, bool) {
 }
 
 // mix returns the profile that repeats the scene for a whole run.
-func (s scene) mix() Mix { return Mix{Name: s.storedName(), Summary: s.summary, scenes: []scene{s}} }
+func (s scene) mix() Mix { return Mix{Name: s.name, Summary: s.summary, scenes: []scene{s}} }

@@ -14,7 +14,7 @@ func TestNoTwoScenesShareAName(t *testing.T) {
 	kinds := maintainedProfile().Kinds
 	for _, s := range allScenes(kinds) {
 		require.NotEmpty(t, s.summary, s.name)
-		for _, name := range []string{s.name, s.storedName()} {
+		for _, name := range []string{s.name, ID(s.name)} {
 			found, ok := findScene(kinds, name)
 			require.True(t, ok, name)
 			require.Equal(t, s.summary, found.summary, name)

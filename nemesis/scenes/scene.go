@@ -16,10 +16,8 @@ import (
 // A scene is a short sequence of faults that aims at one moment, such as an election. To add a scene, see
 // registry.go.
 type scene struct {
-	// name is what Senkei prints, such as "isolate-all". Runs store the id instead, such as "diaspora", if the scene has
-	// one. Every input accepts both, so neither may change (see docs/compatibility.md).
-	name, id string
-	summary  string
+	name    string // such as "isolate-all"; it may not change, because users' commands and files have it
+	summary string
 
 	request      string   // the maintenance request that the scene sends, if any
 	kinds        []string // kinds of fault that the scene requires
@@ -46,9 +44,6 @@ type scene struct {
 	// position that the first step will have, so OfStep(firstStep, Begins) means "when the first step begins".
 	steps func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule
 }
-
-// storedName returns the name by which schedules and stored runs know the scene.
-func (s scene) storedName() string { return cmp.Or(s.id, s.name) }
 
 // sceneTime is the mean time from the start of one scene (a short sequence of faults) to the start of the
 // next. Very long runs use a longer time; see Profile.MeanSpacing.
@@ -127,7 +122,7 @@ func (m Mix) planScenes(rng *rand.Rand, p nemesis.Profile, background nemesis.Sc
 		}
 	}
 	if len(possible) == 0 {
-		return nil, fmt.Errorf("profile %s is not possible here: %w", Name(m.Name), why)
+		return nil, fmt.Errorf("profile %s is not possible here: %w", m.Name, why)
 	}
 	d := newDraws(p, rng)
 	mean := p.MeanSpacing(sceneTime, stepsPerScene)
@@ -223,7 +218,7 @@ func (s scene) appendTo(schedule nemesis.Schedule, d *draws, at time.Duration) n
 		startDelay = d.drawDelay(0, 50)
 	}
 	for i, step := range s.steps(d, startDelay, len(schedule)+1) {
-		step.At, step.Scene = at, s.storedName()
+		step.At, step.Scene = at, s.name
 		// A schedule file cannot give a step both a start time and triggers. So express the start time as one
 		// more delay in front of the first step's triggers: "wait 200ms, then for a write" becomes "wait 12s,
 		// then 200ms, then for a write".

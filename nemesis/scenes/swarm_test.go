@@ -41,7 +41,7 @@ func TestMixedProfileReachesEverySceneAndOnlySurvivableFaults(t *testing.T) {
 		require.Equal(t, kind != "clock", seen[kind], kind)
 	}
 	for _, s := range append(protocolScenes, recoveryScenes...) {
-		require.True(t, seen[s.storedName()], s.name)
+		require.True(t, seen[s.name], s.name)
 	}
 }
 

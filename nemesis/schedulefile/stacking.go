@@ -17,13 +17,7 @@ import (
 // markCrashable sets Disk.Crashable in the steps that stall a disk, if another step may end a node's processes. A crash
 // that waited for the disk would let it save everything first.
 func (f *scheduleFile) markCrashable() {
-	endsProcesses := func(d *parsedStep) bool {
-		switch d.Fault.(type) {
-		case nemesis.Kill, nemesis.Terminate, nemesis.Power:
-			return true
-		}
-		return false
-	}
+	endsProcesses := func(d *parsedStep) bool { return nemesis.EndsProcesses(d.Fault) }
 	if !slices.ContainsFunc(f.steps, endsProcesses) {
 		return
 	}

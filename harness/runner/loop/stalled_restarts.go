@@ -56,9 +56,7 @@ func (a *attempt) awaitsRestarts() bool { return a.healBegan != never && a.resta
 // handOverStalledNodes passes the targets of a crash to the stalls that are in force on them, and begins their restarts.
 // It does nothing for other faults.
 func (lc *lifecycle) handOverStalledNodes(crash *attempt) {
-	switch crash.fault.(type) {
-	case nemesis.Kill, nemesis.Terminate, nemesis.Power:
-	default:
+	if !nemesis.EndsProcesses(crash.fault) {
 		return
 	}
 

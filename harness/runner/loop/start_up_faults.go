@@ -15,12 +15,11 @@ import (
 
 // isRestarting reports whether the step's fault is over, except that node n has yet to come up.
 func (s *step) isRestarting(n history.NodeID) bool {
-	switch s.currentFault().(type) {
-	case nemesis.Kill, nemesis.Terminate, nemesis.Power, nemesis.Crash:
-		return slices.Contains(s.damagedNodes(), n) && (s.stage == healing || s.attempt.interrupted)
-	default:
+	f := s.currentFault()
+	if _, isCrash := f.(nemesis.Crash); !isCrash && !nemesis.EndsProcesses(f) {
 		return false
 	}
+	return slices.Contains(s.damagedNodes(), n) && (s.stage == healing || s.attempt.interrupted)
 }
 
 // interruptRestarts marks the steps that lose nodes to s, whose injection begins. A healing that waits for those nodes to

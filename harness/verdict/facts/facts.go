@@ -7,6 +7,7 @@ package facts
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"senkei/harness/cluster/diskloss"
 	"senkei/history"
 	"senkei/internal/base/exchange"
+	"senkei/nemesis/scenes"
 )
 
 // Facts surrounds the failure that a verdict reports. Its texts are masked, but not escaped.
@@ -79,9 +81,27 @@ type Death struct {
 
 // Play is one play of a scene, which consists of the steps First to Last of the planned schedule.
 type Play struct {
-	Scene string `json:"scene"` // its ID
+	Scene string `json:"scene"` // its name; JSON has its ID
 	First int    `json:"first_step"`
 	Last  int    `json:"last_step"`
+}
+
+// storedPlay is a [Play] whose Scene is an ID.
+type storedPlay Play
+
+// MarshalJSON writes the play with the ID of its scene.
+func (p Play) MarshalJSON() ([]byte, error) {
+	p.Scene = scenes.ID(p.Scene)
+	return json.Marshal(storedPlay(p))
+}
+
+// UnmarshalJSON reads a play whose scene has its ID or its name.
+func (p *Play) UnmarshalJSON(text []byte) error {
+	if err := json.Unmarshal(text, (*storedPlay)(p)); err != nil {
+		return err
+	}
+	p.Scene = scenes.Name(p.Scene)
+	return nil
 }
 
 // Limits on the lists of a [Facts].

@@ -20,7 +20,7 @@ import (
 type Run struct {
 	Verdict   checker.Verdict
 	Faults    []history.Span
-	Plays     []Play // with the names that Senkei prints for their scenes
+	Plays     []Play
 	PowerCuts []diskloss.Cut
 	Polls     []Poll
 	KeyPrefix string

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"senkei/harness/report"
-	"senkei/nemesis/scenes"
 )
 
 // A name identifies a situation in a run's files, so it must not change.
@@ -87,12 +86,11 @@ func (t *Tracker) Situations() []report.Situation {
 	return all
 }
 
-// Missed describes the situations that one of the scenes aims at, and that could have been seen but were not. The
-// scenes have their stored names.
+// Missed describes the situations that one of the scenes aims at, and that could have been seen but were not.
 func (t *Tracker) Missed(names ...string) (summaries []string) {
 	for _, d := range definitions {
 		_, isSeen := t.seen[d.name]
-		if !isSeen && t.obstacle(d) == "" && slices.Contains(names, scenes.ID(d.scene)) {
+		if !isSeen && t.obstacle(d) == "" && slices.Contains(names, d.scene) {
 			summaries = append(summaries, d.summary)
 		}
 	}
@@ -106,7 +104,7 @@ const playsMax = 3
 // needs the first even if they have arisen by chance or cannot be seen, because it also steers the clients into them.
 func (t *Tracker) NeedsPlay(scene string, plays int) bool {
 	if plays == 0 {
-		return slices.ContainsFunc(definitions, func(d definition) bool { return scenes.ID(d.scene) == scene })
+		return slices.ContainsFunc(definitions, func(d definition) bool { return d.scene == scene })
 	}
 	return plays < playsMax && len(t.Missed(scene)) > 0
 }

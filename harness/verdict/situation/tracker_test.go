@@ -11,7 +11,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
-	"senkei/nemesis/scenes"
 )
 
 var fiveNodes = []history.NodeID{"n1", "n2", "n3", "n4", "n5"}
@@ -101,7 +100,7 @@ func play(story ...event) []name {
 
 func TestAStoreIsNotBlamedForWhatItDoesNotReport(t *testing.T) {
 	tracker := NewTracker(Setup{Nodes: fiveNodes, ReportsLeader: true})
-	scene := scenes.ID("isolate-leader-kill-next")
+	scene := "isolate-leader-kill-next"
 	require.Len(t, tracker.Missed(scene), 1)
 
 	leads("n1", 1)(tracker, time.Second)

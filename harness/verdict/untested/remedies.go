@@ -184,7 +184,7 @@ func (r Run) majorityRemedy() report.Remedy {
 // snapshotRemedy asks for the two things that a snapshot takes: a short log, and a follower that misses writes.
 func (r Run) snapshotRemedy() report.Remedy {
 	scene := r.sceneRemedy(snapshotScene)
-	if slices.Contains(r.Played, scenes.ID(snapshotScene)) && !r.ReportsSnapshots {
+	if slices.Contains(r.Played, snapshotScene) && !r.ReportsSnapshots {
 		scene.Flags = nil
 	}
 

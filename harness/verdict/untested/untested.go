@@ -36,7 +36,7 @@ type Run struct {
 	ClientsMin    int  // how many the scenes need
 	UsesRegisters bool
 	SendsDeletes  bool
-	Scenes        []string // the planned ones, by their stored names
+	Scenes        []string // the planned ones
 	// CanTestMajority is set if [scenes.Availability] suits the store and the clients.
 	CanTestMajority bool
 
@@ -239,11 +239,11 @@ func (r Run) unplayedScenes() []report.Omission {
 	return []report.Omission{{Name: "scenes", Summary: summary, Remedy: r.unplayedRemedy(unplayed)}}
 }
 
-// unplayed returns the printed names of the planned scenes that were never played to their end.
+// unplayed returns the names of the planned scenes that were never played to their end.
 func (r Run) unplayed() (names []string) {
 	for _, scene := range r.Scenes {
 		if !slices.Contains(r.Played, scene) {
-			names = append(names, scenes.Name(scene))
+			names = append(names, scene)
 		}
 	}
 	return names

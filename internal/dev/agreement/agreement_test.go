@@ -47,23 +47,23 @@ type command struct {
 	simulated  bool
 }
 
-const runFlags = "--system=pair.yaml --runtime=local --seed=1 --profile=relapse --time=8s"
+const runFlags = "--system=pair.yaml --runtime=local --seed=1 --profile=kill-all-twice --time=8s"
 
 var (
 	liveHunt = command{"live hunt", "hunt --system=pair.yaml --runtime=local --seed=1 --nodes=2 --workload=register --budget=2m", false}
 	liveRuns = []command{
 		{"run", "run " + runFlags, false},
 		{"storetest", "-test.run=^TestStore$ -test.v -- --results=store " + runFlags, false},
-		{"matrix", "matrix --system=pair.yaml --runtime=local --nemesis=relapse --time=8s", false},
+		{"matrix", "matrix --system=pair.yaml --runtime=local --nemesis=kill-all-twice --time=8s", false},
 	}
 	simulations = []command{
-		{"sim", "sim --system=pair.yaml --profile=relapse --seeds=4-5", true},
+		{"sim", "sim --system=pair.yaml --profile=kill-all-twice --seeds=4-5", true},
 		{"simulated hunt", "hunt --system=pair.yaml --runtime=sim --seed=1 --nodes=2 --workload=register --budget=1s", true},
 		{"campaign", "campaign run campaign.yaml", true},
 	}
 )
 
-const campaign = "{name: pair, simulations: [{system: pair.yaml, profile: relapse, seeds: 4-5, shards: 2}]}"
+const campaign = "{name: pair, simulations: [{system: pair.yaml, profile: kill-all-twice, seeds: 4-5, shards: 2}]}"
 
 func TestEveryCommandAgreesOnEveryFailure(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)

@@ -12,6 +12,7 @@ import (
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // Job holds everything that decides a run, apart from the executables. Equal jobs on equal builds give equal runs.
@@ -43,7 +44,7 @@ type Job struct {
 // Step is a step of a schedule, with the two fields that the YAML of a scene's step lacks.
 type Step struct {
 	YAML  string           `json:"yaml"`
-	Scene string           `json:"scene,omitempty"`
+	Scene string           `json:"scene,omitempty"` // its ID
 	At    harness.Duration `json:"at"`
 }
 
@@ -69,7 +70,7 @@ func EncodeSchedule(s nemesis.Schedule) ([]Step, error) {
 		if err := nemesis.WriteSchedule(&text, nemesis.Schedule{step}); err != nil {
 			return nil, err
 		}
-		steps = append(steps, Step{strings.TrimSpace(text.String()), step.Scene, harness.Duration(step.At)})
+		steps = append(steps, Step{strings.TrimSpace(text.String()), scenes.ID(step.Scene), harness.Duration(step.At)})
 	}
 	return steps, nil
 }
@@ -94,7 +95,7 @@ func DecodeSchedule(steps []Step, defined []nemesis.Definition) (nemesis.Schedul
 	}
 
 	for i, step := range steps {
-		s[i].Scene = step.Scene
+		s[i].Scene = scenes.Name(step.Scene)
 		s[i].At = time.Duration(step.At)
 	}
 	return s, nil

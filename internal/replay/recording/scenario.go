@@ -27,6 +27,7 @@ import (
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 )
 
 // A Scenario holds the settings and the faults under which a failure occurs. It has no seed, and does not depend on the
@@ -107,7 +108,7 @@ func (s Scenario) Write(w io.Writer, folder string) error {
 			continue
 		}
 		if n := len(file.Scenes); n == 0 || file.Scenes[n-1].At != harness.Duration(step.At) {
-			file.Scenes = append(file.Scenes, scenarioScene{Name: step.Scene, At: harness.Duration(step.At)})
+			file.Scenes = append(file.Scenes, scenarioScene{Name: scenes.ID(step.Scene), At: harness.Duration(step.At)})
 		}
 		scene := &file.Scenes[len(file.Scenes)-1]
 		scene.Steps = append(scene.Steps, i+1)
@@ -222,7 +223,7 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 			if n < 1 || n > len(s.Faults) || len(s.Faults[n-1].After) == 0 {
 				return nil, fmt.Errorf("scenes: the faults have no step %d with an `after`", n)
 			}
-			s.Faults[n-1].Scene = scene.Name
+			s.Faults[n-1].Scene = scenes.Name(scene.Name)
 			s.Faults[n-1].At = time.Duration(scene.At)
 		}
 	}

@@ -69,7 +69,7 @@ func findSkipName(word string, kinds nemesis.Table) (name string, ok bool) {
 
 // SceneNames returns the names by which users choose the scenes of kinds.
 func SceneNames(kinds nemesis.Table) []string {
-	return textfmt.Names(scenes.List(kinds), func(scene scenes.Mix) string { return scenes.Name(scene.Name) })
+	return textfmt.Names(scenes.List(kinds), func(scene scenes.Mix) string { return scene.Name })
 }
 
 func unknownSkipError(word string, kinds nemesis.Table) error {

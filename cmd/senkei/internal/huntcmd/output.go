@@ -123,8 +123,8 @@ func listAttacks(v *verdict.Text, o hunt.Outcome) (unplayed []string) {
 			if names[group] == nil {
 				groups = append(groups, group)
 			}
-			if !slices.Contains(names[group], a.Title()) {
-				names[group] = append(names[group], a.Title())
+			if !slices.Contains(names[group], a.Name) {
+				names[group] = append(names[group], a.Name)
 			}
 		}
 		if count > 0 && status != hunt.Played {
