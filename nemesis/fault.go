@@ -48,12 +48,12 @@ type Damage struct {
 
 	// The entries in the following lists are off limits only to similar faults. For example, a node in Clocks
 	// cannot have its clock skewed again, but it can be killed.
-	Clocks  []history.NodeID // with skewed clocks
-	Disks   []history.NodeID // with disk faults that the node survives
-	Stalled []history.NodeID // with goroutines that stall
-	Unasked []history.NodeID // unreachable by clients
-	Links   []cluster.Link   // cut, possibly only for some kinds of messages
-	Shaped  []cluster.Link   // slow, lossy or reordering
+	Clocks      []history.NodeID // with skewed clocks
+	Disks       []history.NodeID // with disk faults that the node survives
+	Stalled     []history.NodeID // with goroutines that stall
+	Unreachable []history.NodeID // cut off from the clients
+	Links       []cluster.Link   // cut, possibly only for some kinds of messages
+	Shaped      []cluster.Link   // slow, lossy or reordering
 
 	// If Whole is true, the outage is total: the listed Nodes answer nothing, and the listed Links carry
 	// nothing. If it is false, they may still work in part.
@@ -78,7 +78,7 @@ type Damage struct {
 
 // isEmpty reports whether d lists no nodes, clocks, disks or links at all.
 func (d Damage) isEmpty() bool {
-	return len(d.Nodes)+len(d.Clocks)+len(d.Disks)+len(d.Stalled)+len(d.Unasked)+len(d.Links)+len(d.Shaped) == 0
+	return len(d.Nodes)+len(d.Clocks)+len(d.Disks)+len(d.Stalled)+len(d.Unreachable)+len(d.Links)+len(d.Shaped) == 0
 }
 
 // View is the state of the cluster that Bind uses to resolve a fault's targets.

@@ -47,7 +47,7 @@ func (f Clients) String() string {
 }
 
 func (f Clients) Bind(v View) (Fault, error) {
-	return bindTargets(&f, &f.Targets, Targets.Bind, v.excluding(func(d Damage) []history.NodeID { return d.Unasked }))
+	return bindTargets(&f, &f.Targets, Targets.Bind, v.excluding(func(d Damage) []history.NodeID { return d.Unreachable }))
 }
 
 // Needs implements [Fault]. The cluster must be able to cut clients off from nodes.
@@ -110,7 +110,7 @@ func (f partlyHiddenClients) Probe(ctx context.Context, c cluster.Cluster, want 
 }
 
 // Damage implements [Fault]. It reports that clients cannot reach the target nodes.
-func (f Clients) Damage() Damage { return Damage{Unasked: f.Targets.Names} }
+func (f Clients) Damage() Damage { return Damage{Unreachable: f.Targets.Names} }
 
 func (f Clients) Check() error {
 	if f.Direction != "" && !slices.Contains(Directions, f.Direction) {

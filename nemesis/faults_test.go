@@ -63,7 +63,7 @@ func TestFaultsActThroughTheCapabilitiesOfTheCluster(t *testing.T) {
 		{
 			Clients{two, Out}, "clients without answers from n1, n3",
 			"lose clients {false true} [n1 n3]", "lose clients {false false} [n1 n3]",
-			Damage{Unasked: []history.NodeID{"n1", "n3"}},
+			Damage{Unreachable: []history.NodeID{"n1", "n3"}},
 		},
 		{
 			Clock{

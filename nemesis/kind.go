@@ -117,9 +117,8 @@ func (k Kind) Steps() (Schedule, error) {
 	return Table{k}.parse("- " + strings.Join(append([]string{k.Example}, k.More...), "\n- ") + "\n")
 }
 
-// The Takes method checks the size of the cluster. It returns an error if this kind of fault needs more
-// nodes.
-func (k Kind) Takes(nodes int) error {
+// CheckNodeCount returns an error if this kind of fault needs more nodes.
+func (k Kind) CheckNodeCount(nodes int) error {
 	if nodes < k.NodesMin {
 		return errors.New(k.TooFew)
 	}

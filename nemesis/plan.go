@@ -125,7 +125,7 @@ func (p Profile) check() error {
 		if slices.Contains(p.Kinds[:i].Names(), k.Name()) {
 			return fmt.Errorf("fault %q is named twice", k.Name())
 		}
-		if err := k.Takes(len(p.Nodes)); err != nil {
+		if err := k.CheckNodeCount(len(p.Nodes)); err != nil {
 			return err
 		}
 		if err := CheckNoRestart(k.zero); err != nil && p.CrashStop {
@@ -309,7 +309,7 @@ func (p Profile) Lacks(k Kind) error {
 	if err := p.lacksForCrashStop(k); err != nil {
 		return err
 	}
-	if err := k.Takes(len(p.Nodes)); err != nil || p.Offers == nil {
+	if err := k.CheckNodeCount(len(p.Nodes)); err != nil || p.Offers == nil {
 		return err
 	}
 	return p.Offers.Lacks(k.Needs()...)

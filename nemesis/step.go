@@ -100,8 +100,8 @@ func (s Step) NeedsStatus() bool {
 // for events.
 func (s Step) End() time.Duration { return s.At + s.For }
 
-// The Again method reports whether the step should repeat. turns is how many times it has run so far.
-func (s Step) Again(turns int) bool {
+// RepeatsAfter reports whether the step repeats once it has run so many times.
+func (s Step) RepeatsAfter(turns int) bool {
 	unlimited := s.Times == 0 && s.Every > 0
 	return unlimited || turns < s.Times
 }

@@ -146,7 +146,7 @@ func FitFaults(names []string, nodeCount int) (kept, dropped []string, err error
 
 	kept = slices.DeleteFunc(names, func(name string) bool {
 		kind, err := nemesis.Kinds().Named(name)
-		needsLinks := err == nil && nodeCount == 1 && kind.Takes(1) != nil
+		needsLinks := err == nil && nodeCount == 1 && kind.CheckNodeCount(1) != nil
 		if needsLinks {
 			dropped = append(dropped, name)
 		}

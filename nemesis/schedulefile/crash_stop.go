@@ -42,7 +42,7 @@ func (f *scheduleFile) checkCrashStop(s nemesis.Schedule) {
 		switch endsEarly := len(step.After) > 0 || step.End() < f.Duration; {
 		case errors.Is(err, nemesis.ErrBeyondCrashStop):
 			d.fail(d.node, "%w", err)
-		case step.Again(1):
+		case step.RepeatsAfter(1):
 			d.fail(d.node, "%w, so a crash cannot repeat: write one step for each", nemesis.ErrBeyondCrashStop)
 		case endsEarly && hasExpectations: // they may count on the node's return
 			d.fail(d.node, "%w, so its targets stay down: give this step a time, and no end", nemesis.ErrBeyondCrashStop)

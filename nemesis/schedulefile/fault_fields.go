@@ -325,7 +325,7 @@ func (d *parsedStep) readHealing() {
 		d.fail(d.node, "a heal step cannot wait for events: replace `after` by a time, such as `at: %s`", d.previousEnd()+runTail)
 	case d.has("expect") && d.open:
 		d.fail(d.node, "expect: say for how long it must hold, such as `for: 5s`")
-	case d.has("expect") && (len(d.After) > 0 || d.Again(1)):
+	case d.has("expect") && (len(d.After) > 0 || d.RepeatsAfter(1)):
 		d.fail(d.node, "%w", nemesis.ErrRepeatedExpectation)
 	case d.Load != "":
 		d.fail(d.node, "%w", nemesis.ErrLoadWithoutFault)

@@ -267,6 +267,6 @@ func (d *parsedStep) killsPod() bool {
 func (f *scheduleFile) isEndedLater(d *parsedStep) bool {
 	return slices.ContainsFunc(f.steps, func(other *parsedStep) bool {
 		ends, _ := other.ends(d, d.targets)
-		return ends && (other.At >= d.At || other.Again(1) || len(other.After) > 0)
+		return ends && (other.At >= d.At || other.RepeatsAfter(1) || len(other.After) > 0)
 	})
 }

@@ -100,7 +100,7 @@ func (f *scheduleFile) mayCoincide(a, b nemesis.Step, number int) bool {
 		return !follows
 	}
 
-	for turn, at := 0, a.At; at < f.Duration && (turn == 0 || a.Again(turn)); turn, at = turn+1, at+a.Every {
+	for turn, at := 0, a.At; at < f.Duration && (turn == 0 || a.RepeatsAfter(turn)); turn, at = turn+1, at+a.Every {
 		if start, ok := lastStartBefore(b, at+a.For); ok && start+b.For > at {
 			return true
 		}

@@ -95,7 +95,7 @@ func (f *scheduleFile) unroll() []*occurrence {
 		}
 		rng := d.newRand()
 		at -= drawUpTo(rng, d.atSpread)
-		for turn := 0; at < min(f.Duration, cmp.Or(d.BeginBefore, nemesis.TimeMax)) && (turn == 0 || d.Again(turn)); turn++ {
+		for turn := 0; at < min(f.Duration, cmp.Or(d.BeginBefore, nemesis.TimeMax)) && (turn == 0 || d.RepeatsAfter(turn)); turn++ {
 			if len(all) >= occurrencesMax {
 				d.fail(d.node, "the schedule has more than %d faults: repeat them less often", occurrencesMax)
 				return nil
@@ -325,7 +325,7 @@ func (o *occurrence) checkOverlap(a *occurrence) {
 		a.end = o.at // as the correction says, so that later steps do not repeat it
 	default:
 		advice := "begin at " + a.end.String() + " or later"
-		if earlier.open || earlier.Again(1) || d.Again(1) {
+		if earlier.open || earlier.RepeatsAfter(1) || d.RepeatsAfter(1) {
 			advice = "give them separate times with `at`, `for` and `times`"
 		}
 		if a.at < o.at && nemesis.CutsAllMessages(earlier.Fault) && nemesis.CutsAllMessages(d.Fault) {

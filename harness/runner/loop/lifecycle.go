@@ -414,7 +414,7 @@ func (lc *lifecycle) leaveCrashed(s *step, now time.Duration) {
 	lc.countFaultEvent(s)
 
 	// A second fault under the same number would overlap the first in the history.
-	if s.Again(s.repetition + 1) {
+	if s.RepeatsAfter(s.repetition + 1) {
 		lc.recordBindFailure(s, errCrashRepeats)
 	}
 	s.finish()
@@ -430,7 +430,7 @@ func (lc *lifecycle) finishRepetition(s *step) {
 	s.finish()
 
 	s.repetition++
-	if s.Again(s.repetition) && !lc.stopped {
+	if s.RepeatsAfter(s.repetition) && !lc.stopped {
 		s.stage = waiting
 		s.awaitTrigger(lc.cluster.Now())
 	}

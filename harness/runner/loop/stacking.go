@@ -25,7 +25,7 @@ func (lc *lifecycle) stacked(s *step) nemesis.Fault {
 
 // silences reports whether the other step may keep a node from answering, from which s cuts the clients off.
 func (lc *lifecycle) silences(other, s *step) bool {
-	return overlap(other.damagedNodes(), s.attempt.fault.Damage().Unasked)
+	return overlap(other.damagedNodes(), s.attempt.fault.Damage().Unreachable)
 }
 
 // announceLinkChange tells the other faults on the links of s that those links are about to change.

@@ -17,7 +17,7 @@ func targetsOf(f nemesis.Fault) (targets []history.NodeID, links [][2]history.No
 			links = append(links, link)
 		}
 	}
-	targets = slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unasked)
+	targets = slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unreachable)
 	transfer, isTransfer := f.(nemesis.Transfer)
 	switch named := nemesis.HitBy(f); {
 	case isTransfer && transfer.To != "":

@@ -76,7 +76,7 @@ func describeUntested(hits []checker.Hit) []string {
 // hitNodes returns the nodes that d damages or cuts off, sorted. If there are none, it returns the ends of the damaged
 // links, and sets byLinksOnly: these nodes still have most of their links.
 func hitNodes(d nemesis.Damage, nodes []history.NodeID) (hit []history.NodeID, byLinksOnly bool) {
-	hit = slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unasked)
+	hit = slices.Concat(d.Nodes, d.Clocks, d.Disks, d.Stalled, d.Unreachable)
 	if len(hit) == 0 && !d.Momentary {
 		hit = cutOff(d, nodes)
 	}

@@ -63,7 +63,7 @@ func newCourse(spec experiment.Spec, spans []history.Span, applied nemesis.Sched
 		// A scene aims its own faults, and so may a step with a trigger. A step that repeats hits another role each time.
 		record := slices.IndexFunc(applied, func(s nemesis.Step) bool { return s.Fault != nil && s.At == span.Certain().Start })
 		aimsItself := step.Scene != "" || slices.ContainsFunc(step.After, nemesis.Event.HasTrigger)
-		if record >= 0 && !aimsItself && !step.Again(1) {
+		if record >= 0 && !aimsItself && !step.RepeatsAfter(1) {
 			c.aimed[i].Fault = aim(step.Fault, roleOf(span.Targets, applied[record].Led, len(spec.Test.Nodes)))
 		}
 	}

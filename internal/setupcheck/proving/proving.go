@@ -79,7 +79,7 @@ func tryFault(
 		row.Unsupported = err
 		return row
 	}
-	if err := kind.Takes(len(c.Nodes())); err != nil {
+	if err := kind.CheckNodeCount(len(c.Nodes())); err != nil {
 		row.Unsupported = err
 		return row
 	}

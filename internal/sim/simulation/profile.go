@@ -404,7 +404,7 @@ func drawKinds(rng *rand.Rand, nodes int, leases bool) []string {
 	var chosen []string
 	for _, kind := range nemesis.Kinds()[:swarmKinds] {
 		losesMajority := kind.LosesDisks && nodes < 3
-		tooFewNodes := kind.Takes(nodes) != nil || losesMajority
+		tooFewNodes := kind.CheckNodeCount(nodes) != nil || losesMajority
 		breaksLeases := leases && slices.Contains(kind.Needs(), cluster.CanSetClocks)
 		if !isSimulated(kind) || tooFewNodes || breaksLeases {
 			continue

@@ -50,7 +50,7 @@ func (d *draft) adaptToUserNodes(nodes int) {
 	d.kinds = slices.DeleteFunc(slices.Clone(d.kinds), func(name string) bool {
 		kind, err := nemesis.Kinds().Choose(name)
 		return err != nil || sim.OwnOffers(d.Changes).Lacks(kind[0].Needs()...) != nil ||
-			kind[0].Takes(len(d.Nodes)) != nil
+			kind[0].CheckNodeCount(len(d.Nodes)) != nil
 	})
 }
 
