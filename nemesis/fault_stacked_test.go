@@ -112,8 +112,8 @@ func TestAFaultIsHiddenOnlyIfNoLinkShowsIt(t *testing.T) {
 	}
 }
 
-// jitteryNetwork is a nemesis.ShapedNetwork whose jitter is as misleading as it can be. It shortens each burst on a limited link,
-// and prolongs it on any other.
+// jitteryNetwork is a nemesis.ShapedNetwork whose jitter is as misleading as it can be. It shortens each burst on a
+// limited link, and prolongs it on any other.
 type jitteryNetwork struct{ nemesis.ShapedNetwork }
 
 func (n jitteryNetwork) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {

@@ -41,7 +41,7 @@ func (p *planner) aimAtLeader(kind Kind) (Fault, bool) {
 	return nil, false
 }
 
-// NeedsLeader reports whether choosing f's targets requires knowing the leader.
+// needsLeader reports whether choosing f's targets requires knowing the leader.
 func (p *planner) needsLeader(f Fault) bool {
 	_, err := f.Bind(p.view)
 	return errors.Is(err, ErrNoLeader)

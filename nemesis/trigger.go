@@ -84,7 +84,7 @@ func (e Event) capability() cluster.Capability {
 	return ""
 }
 
-// CheckTrigger validates an event that has a trigger.
+// checkTrigger validates an event that has a trigger.
 func (e Event) checkTrigger() error {
 	if pattern, ok := e.Log(); ok {
 		return checkPattern(pattern)

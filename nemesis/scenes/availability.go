@@ -70,7 +70,8 @@ func (d *draws) killUntilOthersServe(minority nemesis.Spec, after nemesis.Event)
 		s.For = d.promisedFailover + d.drawFailoverHold()
 		s.Expect = nemesis.ExpectMajority(d.promisedFailover)
 
-		// If the store reports no leader, nothing shows the election. Its writes count once it has had time to notice the fault.
+		// If the store reports no leader, nothing shows the election. Its writes count once it has had time to notice
+		// the fault.
 		if !d.seesFollowers {
 			s.EndsAfter = slices.Insert(s.EndsAfter, 0, nemesis.Event(noticeTime.String()))
 			s.For += noticeTime

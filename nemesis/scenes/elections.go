@@ -18,8 +18,8 @@ const usualTakeoverLimit = 15 * time.Second
 // someWrites is long enough for each client to have sent a request, however slowly the clients are paced.
 var someWrites = append(slices.Repeat(nemesis.Events{nemesis.Write}, 8), "300ms")
 
-// untilTakeover makes the step's fault last until the [nemesis.Takeover] and the further events. If there can be no takeover, the
-// fault lasts as long as one usually takes.
+// untilTakeover makes the step's fault last until the [nemesis.Takeover] and the further events. If there can be no
+// takeover, the fault lasts as long as one usually takes.
 func (d *draws) untilTakeover(s nemesis.Step, further ...nemesis.Event) nemesis.Step {
 	usual := d.drawFailoverHold()
 	s.For = max(usual, d.takeoverLimit)

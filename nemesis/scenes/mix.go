@@ -30,8 +30,8 @@ type Mix struct {
 	isOwnKind bool
 }
 
-// The scenes of the [nemesis.DefaultMix], in the order of their first plays. A store with slow elections has time only for the
-// basics: a lost leader, a kill of all nodes, a bare majority, and a partition with writes on both sides.
+// The scenes of the [nemesis.DefaultMix], in the order of their first plays. A store with slow elections has time only
+// for the basics: a lost leader, a kill of all nodes, a bare majority, and a partition with writes on both sides.
 var (
 	basicScenes   = scenesNamed(nil, []string{pauseScene, "kill-all-twice", Availability, "isolate-leader-kill-next"})
 	furtherScenes = scenesNamed(nil, []string{

@@ -17,8 +17,8 @@ import (
 // MixedProfile is the name of the mix that a Go store gets on virtual time if the user chooses no faults.
 const MixedProfile = "mixed"
 
-// mixedKinds lists the kinds that are shuffled for each schedule. Only [nemesis.Survivable] faults are then drawn from them, so
-// never a wrong clock. Changing the list changes the schedule of every seed.
+// mixedKinds lists the kinds that are shuffled for each schedule. Only [nemesis.Survivable] faults are then drawn from
+// them, so never a wrong clock. Changing the list changes the schedule of every seed.
 var mixedKinds = []string{
 	"kill", "pause", "partition", "delay", "reset", "clock", "disk", "power", "terminate", "member", "transfer", "stall",
 }

@@ -145,7 +145,8 @@ func (d *parsedStep) correctSource() {
 	}
 }
 
-// checkCPUShare explains the amounts of a CPU fault that have several meanings, and refuses those that leave the node too much.
+// checkCPUShare explains the amounts of a CPU fault that have several meanings, and refuses those that leave the node
+// too much.
 func (d *parsedStep) checkCPUShare(written []field) {
 	share := d.fields["percent"]
 	if number, unit, ok := splitUnit(share.text()); ok && share.name == "limit" && unit == "" && number >= 1 && number < 10 {

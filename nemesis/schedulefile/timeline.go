@@ -33,7 +33,8 @@ type foldedStep struct {
 // occurrencesMax bounds the work of unrolling a schedule.
 const occurrencesMax = 100_000
 
-// resolve returns the plain steps. Step n of the result is parsed step n, and any further steps that a parsed step needs come last.
+// resolve returns the plain steps. Step n of the result is parsed step n, and any further steps that a parsed step
+// needs come last.
 func (f *scheduleFile) resolve() nemesis.Schedule {
 	s := make(nemesis.Schedule, len(f.steps))
 	for i, d := range f.steps {
@@ -148,7 +149,8 @@ func (f *scheduleFile) play(all []*occurrence, unsure bool) []*occurrence {
 			continue
 		}
 
-		// Two parsed steps are compared only once, so a fault that repeats without end costs no pass over its own occurrences.
+		// Two parsed steps are compared only once, so a fault that repeats without end costs no pass over its own
+		// occurrences.
 		needsComparing := func(earlier *parsedStep) bool {
 			return !o.dropped && !compared[[2]*parsedStep{earlier, d}] && !(earlier.open && mayBeHealed)
 		}

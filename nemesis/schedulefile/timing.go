@@ -175,7 +175,7 @@ func (d *parsedStep) readEnding() {
 	}
 }
 
-// CheckEnding reports the events of ends-after that have no meaning for this step.
+// checkEnding reports the events of ends-after that have no meaning for this step.
 func (d *parsedStep) checkEnding() {
 	for _, e := range d.EndsAfter {
 		if n := e.Step(); n > len(d.file.steps) {

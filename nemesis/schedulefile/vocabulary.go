@@ -349,7 +349,8 @@ func Meaning(t nemesis.Table, word string) (kind string, fields []string, err er
 	return "", nil, err
 }
 
-// exactMeaning returns the kind that a normalized word names, followed by the implied fields. It returns nil if there is none.
+// exactMeaning returns the kind that a normalized word names, followed by the implied fields. It returns nil if there
+// is none.
 func exactMeaning(t nemesis.Table, word string) []string {
 	if slices.Contains(t.Names(), word) {
 		return []string{word}
