@@ -15,7 +15,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/report"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
@@ -129,7 +129,7 @@ func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
 
 	var settled []checker.Status
 	for _, line := range regexp.MustCompile("`(terms: .*?)`").FindAllStringSubmatch(v.Reason, -1) {
-		var promised declared.Promise
+		var promised description.Promise
 		require.NoError(t, yaml.Unmarshal([]byte(line[1]), &promised))
 		settled = append(settled, judgeTerms(t, Test{Described: true, Terms: promised.Terms.String()}, nil, takeover).Status)
 	}

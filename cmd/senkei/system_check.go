@@ -13,7 +13,8 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/cluster/live"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runcommand"
@@ -35,7 +36,7 @@ func systemCommand() *cobra.Command {
 			Use: "show NAME", Short: "Print the built-in description of a store, as a starting point",
 			Args: cli.UsageArgs(cobra.ExactArgs(1)),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				text, err := declared.Source(filepath.Base(args[0]))
+				text, err := known.Source(filepath.Base(args[0]))
 				if err != nil {
 					return usage.Errorf("unknown store %q; senkei systems lists the known ones, "+
 						"and all but node have a description", args[0])
@@ -47,7 +48,7 @@ func systemCommand() *cobra.Command {
 		&cobra.Command{
 			Use: "schema", Short: "Print the JSON schema of descriptions, for editors", Args: cli.UsageArgs(cobra.NoArgs),
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				_, err := terminal.AsCode(cmd.OutOrStdout()).Write(declared.Schema())
+				_, err := terminal.AsCode(cmd.OutOrStdout()).Write(description.Schema())
 				return err
 			},
 		})
@@ -97,7 +98,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 		fmt.Fprintf(out, "%s on %s (%s)\n", sys.Name, cmdline.RuntimeName(rt.Name), why)
 		cli.PrintServices(out, sys)
 	}
-	var found systems.TrialFindings
+	var found systems.ValidationFindings
 	if rt.Name == harness.Virtual {
 		cli.PrintBuilding(cmd.ErrOrStderr(), sys)
 		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, cli.IsVerbose(cmd), starting)
@@ -136,7 +137,7 @@ func simulatedCheckCommand(name string, set []string) cmdline.Command {
 }
 
 // printFindings sums up the problems of the description with the given name.
-func printFindings(out io.Writer, name string, found systems.TrialFindings) {
+func printFindings(out io.Writer, name string, found systems.ValidationFindings) {
 	if len(found.Mistakes) > 0 {
 		fmt.Fprintf(out, "WRONG: %s has %s\n", name, textfmt.Count(len(found.Mistakes), "mistake"))
 		for _, one := range found.Mistakes {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 )
@@ -44,7 +44,7 @@ func readFile(t *testing.T, path ...string) string {
 func create(t *testing.T, path string, from Sources) Draft {
 	draft, err := Create(t.Context(), path, from)
 	require.NoError(t, err)
-	d, err := declared.Read([]byte(readFile(t, path)), path, filepath.Dir(path), nil)
+	d, err := description.Read([]byte(readFile(t, path)), path, filepath.Dir(path), nil)
 	require.NoError(t, err)
 	require.NoError(t, d.CheckVirtual())
 	return draft

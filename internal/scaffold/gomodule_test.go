@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/dev/golden"
 )
 
@@ -56,7 +56,7 @@ const listens = `net.Listen("tcp", address);`
 func draftIn(t *testing.T, folder string) string {
 	var text bytes.Buffer
 	require.NoError(t, Write(&text, Input{File: "system.yaml", Name: "kv", Go: FindServer(folder)}))
-	d, err := declared.Read(text.Bytes(), "system.yaml", folder, nil)
+	d, err := description.Read(text.Bytes(), "system.yaml", folder, nil)
 	require.NoError(t, err, text.String())
 	require.NoError(t, d.CheckVirtual())
 	return text.String()

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protodesc"
 
 	"senkei/harness/cluster/compose/services"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/grpc"
 	"senkei/internal/dev/golden"
 )
@@ -57,7 +57,7 @@ func TestCallsAreDraftedFromProtoFiles(t *testing.T) {
 		require.NoError(t, err)
 		var text bytes.Buffer
 		require.NoError(t, Write(&text, Input{Name: "kv", Protos: []string{"api/kv.proto"}, Methods: methods}))
-		_, err = declared.Read(text.Bytes(), name, folder, nil)
+		_, err = description.Read(text.Bytes(), name, folder, nil)
 		require.NoError(t, err, text.String())
 		_, drafted, _ := strings.Cut(text.String(), "tcp: client\n")
 		golden.Equal(t, "grpc-"+name, drafted)

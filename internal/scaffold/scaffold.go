@@ -22,9 +22,9 @@ import (
 //go:embed description.yaml.tmpl
 var source string
 
-// description is the parsed template. Its delimiters are <% and %>, because the generated YAML itself
+// descriptionTemplate is the parsed template. Its delimiters are <% and %>, because the generated YAML itself
 // contains template actions in the usual double braces.
-var description = template.Must(
+var descriptionTemplate = template.Must(
 	template.New("description").Delims("<%", "%>").Funcs(template.FuncMap{"quote": quote}).Parse(source))
 
 // Input holds the facts from which [Write] generates a store's description.
@@ -91,13 +91,13 @@ func Write(w io.Writer, in Input) error {
 	if len(in.Methods) > 0 {
 		d.GRPC = draftGRPC(in.Methods)
 	}
-	return description.Execute(w, d)
+	return descriptionTemplate.Execute(w, d)
 }
 
 // Role returns the ports, the processes and the checks of a node, indented as the fields of a role.
 func (data) Role(start *startDraft) (string, error) {
 	var text strings.Builder
-	if err := description.ExecuteTemplate(&text, "node", start); err != nil {
+	if err := descriptionTemplate.ExecuteTemplate(&text, "node", start); err != nil {
 		return "", err
 	}
 	if !start.IsUDPOnly {

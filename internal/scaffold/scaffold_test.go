@@ -10,7 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/compose/services"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 	"senkei/internal/dev/golden"
 )
 
@@ -30,9 +31,9 @@ func TestEveryFirstDescriptionIsValid(t *testing.T) {
 		var text bytes.Buffer
 		require.NoError(t, Write(&text, Input{
 			File: "system.yaml", Name: "my store: #1", Compose: "a #b/compose.yaml", Project: p,
-			Known: declared.KnownNames(),
+			Known: known.Names(),
 		}))
-		_, err := declared.Read(text.Bytes(), name, ".", nil)
+		_, err := description.Read(text.Bytes(), name, ".", nil)
 		require.NoError(t, err, text.String())
 		golden.Equal(t, name, text.String())
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"senkei/harness/cluster/compose/composefile"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/known"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
@@ -65,7 +65,7 @@ func Create(ctx context.Context, path string, from Sources) (Draft, error) {
 		path = "./" + path // other commands would take it for the name of a built-in system
 	}
 
-	in := Input{File: textfmt.Escape(textfmt.ShellQuote(path)), Name: filepath.Base(folder), Known: declared.KnownNames()}
+	in := Input{File: textfmt.Escape(textfmt.ShellQuote(path)), Name: filepath.Base(folder), Known: known.Names()}
 	if err := from.findNodes(ctx, folder, filepath.Dir(path), &in); err != nil {
 		return Draft{}, err
 	}

@@ -14,6 +14,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/gosim/overlay"
 	"senkei/senkeitest/storetest"
@@ -23,7 +24,7 @@ import (
 const goStore = "../../cmd/senkei/testdata/gostore/gostore.yaml"
 
 func described(t *testing.T, defect string) cluster.System {
-	d, err := declared.ReadFileWith(goStore, map[string]string{"defect": defect})
+	d, err := description.ReadFile(goStore, map[string]string{"defect": defect})
 	require.NoError(t, err)
 	return declared.New(d, declared.Options{Processes: true})
 }

@@ -2,27 +2,24 @@ package declared
 
 import (
 	"bufio"
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
-	"testing/iotest"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 )
 
 // repeatTo writes unit until that fails, or far more than any answer may have.
 func repeatTo(w io.Writer, unit string) {
-	for sent := 0; sent < 4*maxWireBytes; sent += len(unit) {
+	for sent := 0; sent < 8*protocol.MaxResponseBytes; sent += len(unit) {
 		if _, err := io.WriteString(w, unit); err != nil {
 			return
 		}
@@ -131,7 +128,7 @@ objects: {register: {write: {%s, answers: [{is: ok}]}}}
 }
 
 func TestAConnectionCarriesAnyNumberOfLongAnswers(t *testing.T) {
-	const size = maxWireBytes / 8
+	const size = protocol.MaxResponseBytes / 4
 	at := fixedServer(t, 200, strings.Repeat("x", size), nil)
 	c := registerWithRules(t, "{is: absent}", "{is: ok}").Open(at, history.OnRegister)
 	defer c.Close()
@@ -139,60 +136,4 @@ func TestAConnectionCarriesAnyNumberOfLongAnswers(t *testing.T) {
 		_, err := c.Invoke(t.Context(), history.Input{F: history.Read, Key: "k"})
 		require.NoError(t, err)
 	}
-}
-
-func TestUnfinishedAnswersShareALimit(t *testing.T) {
-	block := make([]byte, maxResponseBytes)
-	receive := func(m *answerMeter, size int) error {
-		_, err := m.read(bytes.NewReader(block), block[:size])
-		return err
-	}
-	long := make([]answerMeter, maxArrivingBytes/maxResponseBytes)
-	for i := range long {
-		require.NoError(t, receive(&long[i], maxResponseBytes))
-		defer long[i].close()
-	}
-
-	var late, small, later answerMeter
-	require.ErrorIs(t, receive(&late, maxResponseBytes), errManyLongAnswers)
-	require.NoError(t, receive(&small, smallAnswerBytes))
-
-	long[0].close()
-	require.NoError(t, receive(&later, maxResponseBytes))
-	later.close()
-}
-
-func TestEndlessPushMessagesNeedNoStack(t *testing.T) {
-	defer debug.SetMaxStack(debug.SetMaxStack(8 << 20))
-	r := respReader{from: bufio.NewReader(strings.NewReader(strings.Repeat(">0\r\n", 200_000) + "+OK\r\n"))}
-	reply, err := r.next()
-	require.NoError(t, err)
-	require.Equal(t, rawText("OK"), reply)
-}
-
-func TestOnlyAControlLineAnnouncesANATSMessage(t *testing.T) {
-	const long = "MSG k 1 99000000\r\n"
-	for stream, want := range map[string]error{
-		"PING\r\n" + long:                  errLongAnswer,
-		"MSG k 1 2\r\nab\r\nH" + long:      errLongAnswer,
-		"MSG k 1 19\r\n\n" + long + "\r\n": nil,
-	} {
-		near, far := net.Pipe()
-		go func() {
-			defer far.Close()
-			_, _ = io.WriteString(far, stream)
-		}()
-		s := &natsSocket{socket: &socket{Conn: near}}
-		_, err := io.ReadAll(iotest.OneByteReader(s))
-		require.Equal(t, want, err, "%q", stream)
-		require.NoError(t, s.Close())
-	}
-}
-
-func TestAWatchKeepsFewLongMessages(t *testing.T) {
-	stream := strings.Repeat(`"`+strings.Repeat("x", 1<<20)+`"`, 20)
-	w := watchConn{messages: make(chan json.RawMessage, streamBacklog)}
-	w.read(strings.NewReader(stream), new(answerMeter))
-	require.ErrorIs(t, w.err, errStreamBacklog)
-	require.Len(t, w.messages, 15)
 }

@@ -17,11 +17,6 @@ import (
 // lead?", and a yes is called a claim. Two nodes may claim at the same time, because a deposed leader may not know yet
 // that it was deposed.
 
-// isClaimsOnly reports whether the only way to find the leader is to ask each node whether it leads. That is
-// the case if the description says how to ask this (l.Claims), but not where to find the leader's name in a
-// response (l.Is).
-func (l *Leader) isClaimsOnly() bool { return l.Claims != nil && l.Is.text == "" }
-
 // claimMaxAge is how long clients trust a node's claim to be the leader before they ask again. They seldom
 // need to ask during a run, because the harness polls the nodes more often than this, and each poll refreshes
 // the claim.
@@ -88,7 +83,7 @@ func (t *claimTable) leaderFor(n history.NodeID, since time.Time) history.NodeID
 
 // askClaim asks a node whether it leads, and records the answer. It returns an error if the node does not answer.
 func (s *System) askClaim(ctx context.Context, at cluster.Node) (bool, error) {
-	err := s.expectOK(ctx, at, s.d.Leader.Claims)
+	err := s.ExpectOK(ctx, at, s.d.Leader.Claims)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return false, ctx.Err() // a cancellation says nothing about the node, so record nothing
 	}
@@ -123,7 +118,7 @@ func (s *System) leaderByClaims(ctx context.Context, at cluster.Node) (history.N
 		}
 	}
 	if leader == "" {
-		return "", fmt.Errorf("no node says ok to the claims in %s", s.d.Leader.Claims.position().where())
+		return "", fmt.Errorf("no node says ok to the claims in %s", s.d.Leader.Claims.Where())
 	}
 	return leader, nil
 }
@@ -139,7 +134,7 @@ func (s *System) askAllClaims(ctx context.Context) {
 	defer cancel()
 	var asking sync.WaitGroup
 	for _, n := range nodes {
-		if s.d.forNode(n.ID).role != s.d.Leader.Role.text {
+		if s.d.RoleOf(n.ID) != s.d.Leader.Role.String() {
 			continue
 		}
 		asking.Go(func() {

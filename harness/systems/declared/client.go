@@ -8,6 +8,8 @@ import (
 	"net/http"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/exchange"
@@ -26,28 +28,28 @@ import (
 type client struct {
 	route
 	object history.Object
-	conns  map[string]connection // by protocol and address
+	conns  map[string]protocol.Conn // by protocol and address
 
-	session session
+	session *description.Session
 
 	handles map[string]map[string]string // of the locks that it holds, by key
-	watch   *watchConn                   // replaces conns during a follow operation
-	latest  acceptedAnswer               // the last answer with a value, in the operation that is under way
+	watch   *protocol.WatchConn          // replaces conns during a follow operation
+	latest  description.AcceptedAnswer   // the last answer with a value, in the operation that is under way
 }
 
 // Invoke performs an operation by sending its requests in order.
 func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, error) {
-	object, _ := c.s.d.Objects.get(string(c.object))
-	op, ok := object.get(string(in.F))
+	object, _ := c.s.d.Objects.Get(string(c.object))
+	op, ok := object.Get(string(in.F))
 	isStepwiseTxn := !ok && in.F == history.Txn && len(object) > 0
 	if !ok && !isStepwiseTxn {
 		return history.Output{}, fmt.Errorf("%s of a %s is not described: %w", in.F, c.object, cluster.ErrNoEffect)
 	}
 
-	c.session.advance()
+	c.session.Advance()
 	handle, hasHandle := c.handles[in.Key]
 	out, err := c.invoke(ctx, in.F, func(at cluster.Node) (out history.Output, err error) {
-		c.latest = acceptedAnswer{}
+		c.latest = description.AcceptedAnswer{}
 		switch {
 		case isStepwiseTxn:
 			out, err = c.runTxn(ctx, at, object, in)
@@ -58,7 +60,7 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 		}
 
 		if err == nil {
-			out.Value, err = c.latest.normalize(c.object, in, out.Value)
+			out.Value, err = c.latest.Normalize(c.object, in, out.Value)
 		}
 		if hasHandle && errors.Is(err, cluster.ErrNotLeader) { // the next node needs it for the same release
 			c.handles[in.Key] = handle
@@ -67,38 +69,36 @@ func (c *client) Invoke(ctx context.Context, in history.Input) (history.Output, 
 	})
 
 	if cluster.OutcomeOf(err) == history.Unknown {
-		c.session.abandon()
+		c.session.Abandon()
 	}
 	return out, err
 }
 
 // templateData returns the template data for a request of this client.
-func (c *client) templateData(at cluster.Node, in history.Input) asking {
-	a := c.s.templateData(at, in)
-	a.session = &c.session
-	return a
+func (c *client) templateData(at cluster.Node, in history.Input) description.RequestData {
+	return c.s.requestData(at, in, c.session, cluster.Endpoint{})
 }
 
 // runOperation runs the operation's steps, inside an SQL transaction if the operation specifies one.
 func (c *client) runOperation(
-	ctx context.Context, at cluster.Node, op *Operation, in history.Input,
+	ctx context.Context, at cluster.Node, op *description.Operation, in history.Input,
 ) (history.Output, error) {
-	if op.Txn.text == "" {
+	if op.Txn.String() == "" {
 		return c.runSteps(ctx, at, op, in)
 	}
-	first := op.questions()[0]
-	l := c.connection(first, at).(*sqlConn)
-	if a, err := l.begin(ctx, op.Txn.text); err != nil || a.serverError != "" {
+	first := op.Requests()[0]
+	l := c.connection(first, at).(*protocol.SQLConn)
+	if a, err := l.Begin(ctx, op.Txn.String()); err != nil || a.ServerError != "" {
 		_, err := c.txnControlFailure(first, "begin", at, in, a, err)
-		return history.Output{}, markNoEffect(err)
+		return history.Output{}, protocol.MarkNoEffect(err)
 	}
 	out, err := c.runSteps(ctx, at, op, in)
-	a, endErr := l.end(ctx, err == nil)
-	committed := endErr == nil && a.serverError == ""
+	a, endErr := l.End(ctx, err == nil)
+	committed := endErr == nil && a.ServerError == ""
 	if err != nil || committed {
 		return out, err
 	}
-	return c.txnControlFailure(op.questions()[len(op.questions())-1], "commit", at, in, a, endErr)
+	return c.txnControlFailure(op.Requests()[len(op.Requests())-1], "commit", at, in, a, endErr)
 }
 
 // txnControlFailure decides the outcome of an operation whose SQL BEGIN or COMMIT did not succeed. word is
@@ -106,50 +106,50 @@ func (c *client) runOperation(
 //
 // q must be one of the statements inside the transaction.
 func (c *client) txnControlFailure(
-	q *Question, word string, at cluster.Node, in history.Input, a response, err error,
+	q *description.RequestTemplate, word string, at cluster.Node, in history.Input, a protocol.Response, err error,
 ) (history.Output, error) {
-	r := request{protocol: "redis", words: []string{word}}
+	r := protocol.Request{Protocol: "redis", Words: []string{word}}
 	if err != nil {
 		c.s.trace(unansweredExchange(at, in, r, err))
 		return history.Output{}, err
 	}
 	// The user's YAML has no rules for classifying the response to BEGIN or COMMIT, so use the rules of q.
-	rule := c.s.d.matchingRule(q, a, c.templateData(at, in))
+	rule := c.s.d.MatchingRule(q, a, c.templateData(at, in))
 	c.s.traceAnswer(at, in, r, a, rule, nil)
 	if rule == nil {
-		return history.Output{}, noRuleError(a, in.F)
+		return history.Output{}, description.NoRuleError(a, in.F)
 	}
-	if rule.Is.text == "ok" || rule.Is.text == "absent" || rule.Is.text == "refused" {
-		return history.Output{}, errors.New(summarize(a))
+	if rule.Is.String() == "ok" || rule.Is.String() == "absent" || rule.Is.String() == "refused" {
+		return history.Output{}, errors.New(protocol.Summarize(a))
 	}
-	return rule.output(a, in)
+	return rule.Output(a, in)
 }
 
 // runSteps sends the operation's requests in order. It stops at the first response that decides the
 // operation's outcome.
 func (c *client) runSteps(
-	ctx context.Context, at cluster.Node, op *Operation, in history.Input,
+	ctx context.Context, at cluster.Node, op *description.Operation, in history.Input,
 ) (history.Output, error) {
 	scope := c.templateData(at, in)
 	maps.Copy(scope.Taken, c.takeHandle(in))
-	questions := op.questions()
-	used := map[connection]bool{}
-	finished := len(questions) == 1
+	requests := op.Requests()
+	used := map[protocol.Conn]bool{}
+	finished := len(requests) == 1
 	defer func() {
 		if !finished {
-			dropSessions(used)
+			protocol.DropSessions(used)
 		}
 	}()
-	for i, q := range questions {
-		r, err := q.fill(scope)
+	for i, q := range requests {
+		r, err := q.Fill(scope)
 		if err != nil {
 			if i == 0 { // nothing was sent yet
-				err = markNoEffect(err)
+				err = protocol.MarkNoEffect(err)
 			}
 			return history.Output{}, err
 		}
 		l := c.connection(q, at)
-		r.continues = used[l]
+		r.Continues = used[l]
 		used[l] = true
 		a, err := c.send(ctx, l, r)
 		if err != nil {
@@ -159,23 +159,24 @@ func (c *client) runSteps(
 			c.s.trace(unansweredExchange(at, in, r, err))
 			return history.Output{}, err
 		}
-		rule := c.s.d.matchingRule(q, a, scope)
-		if rule != nil && rule.Is.text == "next" && i < len(questions)-1 {
-			taken, err := rule.capture(a)
+		rule := c.s.d.MatchingRule(q, a, scope)
+		if rule != nil && rule.Is.String() == "next" && i < len(requests)-1 {
+			taken, err := rule.Capture(a)
 			c.s.traceAnswer(at, in, r, a, rule, err)
 			if err != nil {
 				return history.Output{}, err
 			}
-			scope = scope.with(q.captureDefaults()).with(taken)
-			c.session.advance()
+			maps.Copy(scope.Taken, q.CaptureDefaults())
+			maps.Copy(scope.Taken, taken)
+			c.session.Advance()
 			continue
 		}
-		if i == len(questions)-1 && a.serverError == "" {
+		if i == len(requests)-1 && a.ServerError == "" {
 			finished = true
 		}
-		out, err := rule.output(a, in)
-		if rule.expectsValue() {
-			c.latest = acceptedAnswer{rule, a}
+		out, err := rule.Output(a, in)
+		if rule.ExpectsValue() {
+			c.latest = description.AcceptedAnswer{Rule: rule, Answer: a}
 		}
 		if err != nil {
 			c.s.refusals.Store(at.ID, a)
@@ -183,47 +184,31 @@ func (c *client) runSteps(
 		if err == nil && in.F == history.Acquire {
 			err = c.keepHandle(q, rule, a, scope)
 		}
-		if err != nil && a.status == http.StatusBadRequest && r.hasSpaceInQuery() {
-			err = withAdvice(err, "the URL has a space: escape the text, as in {{query .Value}}")
+		if err != nil && a.Status == http.StatusBadRequest && r.HasSpaceInQuery() {
+			err = protocol.WithAdvice(err, "the URL has a space: escape the text, as in {{query .Value}}")
 		}
-		if err != nil && a.unsent && i == 0 {
-			err = markNoEffect(err)
+		if err != nil && a.Unsent && i == 0 {
+			err = protocol.MarkNoEffect(err)
 		}
-		if err != nil && in.F == history.Read && !a.isServerFailure() {
+		if err != nil && in.F == history.Read && !a.IsServerFailure() {
 			err = errmark.Mark(err, exchange.ErrDeclined)
 		}
 		c.s.traceAnswer(at, in, r, a, rule, err)
 		return out, err
 	}
-	panic("declared: an operation has no question")
-}
-
-// dropSessions closes the Redis and SQL connections of an operation that stopped partway through its steps.
-// The operation may have sent a MULTI, WATCH or BEGIN, which would otherwise still be in effect for the next
-// operation.
-func dropSessions(lines map[connection]bool) {
-	for l := range lines {
-		switch l := l.(type) {
-		case *redisConn:
-			l.close()
-		case *sqlConn:
-			if l.tx == nil { // an open sql.Tx is ended by the caller
-				l.drop()
-			}
-		}
-	}
+	panic("declared: an operation has no request")
 }
 
 // connection returns the connection over which the client sends q to the given node. The client keeps one
 // connection per protocol and address, and creates each on first use.
-func (c *client) connection(q *Question, at cluster.Node) connection {
+func (c *client) connection(q *description.RequestTemplate, at cluster.Node) protocol.Conn {
 	if c.watch != nil {
 		return c.watch
 	}
-	protocol, port := q.protocol(), c.s.d.port(q)
-	name := protocol + " " + at.Ports[port]
+	kind, port := q.Protocol(), c.s.d.Port(q)
+	name := kind + " " + at.Ports[port]
 	if c.conns[name] == nil {
-		c.conns[name] = c.s.d.newConnection(protocol, port, at.Ports[port])
+		c.conns[name] = protocol.NewConn(kind, c.s.d.ConnConfig(port, at.Ports[port]))
 	}
 	return c.conns[name]
 }
@@ -232,7 +217,7 @@ func (c *client) connection(q *Question, at cluster.Node) connection {
 func (c *client) Close() error {
 	c.s.watches.leave(c)
 	for _, l := range c.conns {
-		l.close()
+		l.Close()
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 )
@@ -98,14 +99,14 @@ func TestFirstMatchingRuleDecides(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var asked string
-			out, err := invoke(t, New(read(t, tinyDescription), Options{}),
+			out, err := invoke(t, New(read(t, declaredtest.TinyDescription), Options{}),
 				fixedServer(t, row.status, row.body, &asked), history.OnRegister, row.in)
 			require.Equal(t, row.outcome, cluster.OutcomeOf(err), "%v", err)
 			require.Equal(t, row.want, out)
 			require.Equal(t, row.asked, asked)
 		})
 	}
-	_, err := invoke(t, New(read(t, tinyDescription), Options{}), fixedServer(t, 410, "", nil), history.OnRegister, get)
+	_, err := invoke(t, New(read(t, declaredtest.TinyDescription), Options{}), fixedServer(t, 410, "", nil), history.OnRegister, get)
 	require.ErrorIs(t, err, cluster.ErrGone)
 }
 
@@ -120,7 +121,7 @@ func TestWritesAreNeverRetried(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	}))
 	defer s.Close()
-	d := read(t, strings.Replace(tinyDescription, "http: PUT /{{path .Key}}\n      body: '{\"v\": {{.Value}}}'",
+	d := read(t, strings.Replace(declaredtest.TinyDescription, "http: PUT /{{path .Key}}\n      body: '{\"v\": {{.Value}}}'",
 		"http: DELETE /{{path .Key}}", 1))
 	c := New(d, Options{}).Open(cluster.Node{
 		ID:    "n1",
@@ -208,9 +209,20 @@ objects:
 }
 
 func TestNonJSONValueErrorSuggestsFix(t *testing.T) {
-	d := read(t, strings.Replace(tinyDescription, "{status: 200, is: ok, value: v, revision: rev}",
+	d := read(t, strings.Replace(declaredtest.TinyDescription, "{status: 200, is: ok, value: v, revision: rev}",
 		`{match: "^(.*)$", is: ok, value: match.1}`, 1))
 	_, err := invoke(t, New(d, Options{}), fixedServer(t, 200, "no such key", nil), history.OnRegister,
 		history.Input{F: history.Read, Key: "k"})
 	golden.Says(t, err)
+}
+
+func TestQueryIsProposedForASpaceInTheURL(t *testing.T) {
+	write := history.Input{F: history.Write, Key: "k", Value: history.Text(" 1")}
+	for value, isProposed := range map[string]bool{"{{.Value}}": true, "{{query .Value}}": false} {
+		for _, rules := range []string{"{status: 200, is: ok}", "{status: 200, is: ok}, {status: 400, is: fail}"} {
+			d := read(t, declaredtest.TxnDescriptionHeader+"objects: {register: {write: {http: 'PUT /{{.Key}}?v="+value+"', answers: ["+rules+"]}}}\n")
+			_, err := invoke(t, New(d, Options{}), fixedServer(t, http.StatusBadRequest, "", nil), history.OnRegister, write)
+			require.Equal(t, isProposed, strings.Contains(err.Error(), "{{query .Value}}"), err)
+		}
+	}
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/protocol"
+	"senkei/harness/systems/declared/program"
 	"senkei/internal/base/child"
 )
 
@@ -19,30 +21,30 @@ import (
 //
 // A non-zero exit status counts as an error response from the store. The error text quotes the last line of
 // the command's stderr, or of its stdout if stderr is empty.
-func (d *Description) askCommand(ctx context.Context, words []string) (response, error) {
-	cmd := exec.Command(d.executable(words[0]), words[1:]...)
-	cmd.Dir = d.folder
-	cmd.Env = scrubEnvironment(os.Environ())
-	stdout, stderr := &child.Head{Max: maxResponseBytes}, &child.Head{Max: maxResponseBytes}
+func askCommand(ctx context.Context, d *Description, words []string) (protocol.Response, error) {
+	cmd := exec.Command(d.Executable(words[0]), words[1:]...)
+	cmd.Dir = d.Folder()
+	cmd.Env = program.ScrubEnvironment(os.Environ())
+	stdout, stderr := &child.Head{Max: protocol.MaxResponseBytes}, &child.Head{Max: protocol.MaxResponseBytes}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
 	err := child.Run(ctx, cmd)
 	if cmd.Process == nil {
 		if ctx.Err() != nil {
-			return response{}, ctx.Err()
+			return protocol.Response{}, ctx.Err()
 		}
-		return response{}, fmt.Errorf("%w (%w)", err, cluster.ErrPermanent)
+		return protocol.Response{}, fmt.Errorf("%w (%w)", err, cluster.ErrPermanent)
 	}
 	exit, failed := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return response{}, fmt.Errorf("%s did not end: %w", words[0], ctx.Err())
+		return protocol.Response{}, fmt.Errorf("%s did not end: %w", words[0], ctx.Err())
 	case failed:
 		said := cmp.Or(child.LastLine(stderr.String()), child.LastLine(stdout.String()))
 		message := strings.TrimSuffix(fmt.Sprint(exit, ": ", said), ": ")
-		return response{serverError: message, text: stdout.String()}, nil
+		return protocol.Response{ServerError: message, Text: stdout.String()}, nil
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
-		return response{}, err
+		return protocol.Response{}, err
 	}
-	doc, ambiguity := parseBody(bytes.TrimSpace(stdout.Bytes))
-	return response{text: stdout.String(), doc: doc, ambiguity: ambiguity}, nil
+	doc, ambiguity := protocol.ParseBody(bytes.TrimSpace(stdout.Bytes))
+	return protocol.Response{Text: stdout.String(), Doc: doc, Ambiguity: ambiguity}, nil
 }

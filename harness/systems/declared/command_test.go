@@ -12,12 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/declaredtest"
 )
 
-// systemWith returns the system of tinyDescription with more fields, in a folder of its own.
+// systemWith returns the system of TinyDescription with more fields, in a folder of its own.
 func systemWith(t *testing.T, fields string) (sys cluster.System, folder string) {
 	folder = t.TempDir()
-	d, err := Read([]byte(tinyDescription+fields), "tiny.yaml", folder, nil)
+	d, err := description.Read([]byte(declaredtest.TinyDescription+fields), "tiny.yaml", folder, nil)
 	require.NoError(t, err)
 	return New(d, Options{}), folder
 }

@@ -1,17 +1,14 @@
-// Package declared turns a YAML description into a system under test. A description specifies how to start
-// the nodes, how to detect readiness and the leader, which requests each operation sends, and how to classify
-// the responses.
-//
-// Parse a description with Read or ReadFile, and pass it to New. A Trial checks a description against a
-// running system.
+// Package declared turns a YAML description into a system under test. Read a description with [ReadFile], and pass it to
+// [New]. The resulting [System] launches the nodes, asks them for their state and their leader, and opens the clients
+// that perform operations.
 //
 // Two principles keep the recorded history sound: a response that matches no rule has an unknown outcome, and
 // an operation's requests are never retried.
 //
-// The package uses these terms:
-//   - An object is a kind of data that clients work on, such as a register, a set or a lock.
-//   - A function is a kind of operation on an object, such as read, write or cas.
-//   - A question is the template of one request, together with the rules that classify its response.
-//   - A rule consists of conditions on a response and a verdict, such as ok, fail or info (unknown outcome).
-//   - A known description, or known store, is a description that is built into Senkei. See Known.
+// The rest of the work is done by the packages below this one:
+//   - description reads and validates the YAML, fills in its templates, and applies its rules to responses.
+//   - known holds the descriptions that are built into Senkei.
+//   - internal/protocol sends requests over HTTP, gRPC, Redis, NATS and SQL.
+//   - program runs the user's client programs and workload programs.
+//   - systemcheck tries a description on a live cluster, for `senkei system check`.
 package declared

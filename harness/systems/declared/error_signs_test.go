@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 )
@@ -64,7 +65,7 @@ objects: {register: {write: {http: PUT /k, answers: [{%s, is: ok}]}}}
 }
 
 func TestARefusalMayReadLikeAnError(t *testing.T) {
-	d := read(t, tinyDescription)
+	d := read(t, declaredtest.TinyDescription)
 	cas := history.Input{F: history.CAS, Key: "k", Value: "5", Expect: "1"}
 	out, err := invoke(t, New(d, Options{}), fixedServer(t, 200, `{"ok": false, "found": 4}`, nil), history.OnRegister,
 		cas)

@@ -1,7 +1,6 @@
 package declared
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -94,63 +93,6 @@ objects:
 	open(20)
 	require.NoError(t, lastClient.Close())
 	<-closed
-}
-
-func TestOwnRegistersInheritNoPromiseAboutRevisions(t *testing.T) {
-	require.Equal(t, "store-wide", read(t, "like: etcd").Promise.Revisions.text)
-	own := "like: etcd\nobjects: {register: {write: {http: PUT /, answers: [{status: 200, is: ok}]}}}"
-	require.Empty(t, read(t, own).Promise.Revisions.text)
-}
-
-func TestOtherProcessesOrMaintenanceInheritNoPromiseAboutCompaction(t *testing.T) {
-	require.Equal(t, "on-request", read(t, "like: etcd").Promise.Compaction.text)
-	for _, own := range []string{
-		"processes: {etcd: {binary: etcd}}", "endpoints: [127.0.0.1:2379]", "maintenance: {trim: {http: POST /}}",
-	} {
-		require.Empty(t, read(t, "like: etcd\n"+own).Promise.Compaction.text, own)
-	}
-}
-
-func TestStreamsShowProgressAndSplitRevisions(t *testing.T) {
-	const created = `{"created": true, "at": 9}`
-	for _, c := range []struct {
-		watches, messages string
-		want              history.Value
-	}{
-		{"ordered", `{"at": 8}` + created + `{"at": 3}{"at": 9, "events": [[4, "k", 1]]}{"at": 5}`, `[[3],[4,"k",1],[5]]`},
-		{"ordered", created + `{"at": 4}{"at": 9, "over": true, "oldest": 7}`, `[[4]]`},
-		{"ordered", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "kb", 1]]}`, `[[4,"ka",1],[4,"kb",1]]`},
-		{"atomic", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "kb", 1]]}`, `[[4,"ka",1]]`},
-		{"atomic", created + `{"events": [[4, "ka", 1]]}{"events": [[4, "ka", 1]]}`, `[[4,"ka",1],[4,"ka",1]]`},
-		{"atomic", created + `{"events": [[4, "ka", 1], [4, "kb", 1]]}{"events": [[5, "kb", 2]]}`, `[[4,"ka",1],[4,"kb",1],[5,"kb",2]]`},
-	} {
-		sys := New(read(t, `system: tiny
-promise: {consistency: none, watches: `+c.watches+`}
-ports: {client: 0}
-processes: {server: {binary: /bin/true}}
-objects:
-  register:
-    follow:
-      http: GET /
-      stream: {items: events, compacted: oldest, canceled: over, progress: at, created: created}
-      answers: [{status: 200, is: ok, value: .}]
-`), Options{}).(*System)
-
-		// The stream is open, and all its messages have arrived.
-		at := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": "127.0.0.1:1"}}
-		w := &watchConn{position: watchPosition{at.Ports["client"], "k", 0}, messages: make(chan json.RawMessage, 10)}
-		for d := json.NewDecoder(strings.NewReader(c.messages)); d.More(); {
-			var message json.RawMessage
-			require.NoError(t, d.Decode(&message))
-			w.messages <- message
-		}
-		client := sys.Open(at, history.OnRegister)
-		sys.watches.swap(0, w)
-
-		out, err := client.Invoke(t.Context(), history.Input{F: history.Follow, Key: "k", Value: history.Cursor{}.Value()})
-		require.NoError(t, err)
-		require.Equal(t, c.want, out.Value, c.messages)
-	}
 }
 
 func TestBatchesAndRangesKeepToTheKeyPrefix(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 )
 
@@ -22,15 +23,15 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 	}
 	s.mu.Unlock()
 	step := 0
-	for _, d := range s.d.perRole() {
-		members := slices.DeleteFunc(slices.Clone(nodes), func(n cluster.Node) bool { return !d.includes(n.ID) })
+	for _, d := range s.d.PerRole() {
+		members := slices.DeleteFunc(slices.Clone(nodes), func(n cluster.Node) bool { return !d.Includes(n.ID) })
 		for _, r := range formRequests(d.Form, members) {
 			step++
 			if step <= s.formed {
 				continue
 			}
 			if err := s.sendFormRequest(ctx, r, members); err != nil {
-				err = fmt.Errorf("form in %s: %w", s.d.fileAndLine(r.position()), s.d.storeError(err))
+				err = fmt.Errorf("form in %s: %w", s.d.FileAndLine(&r.RequestTemplate), s.d.StoreError(err))
 				s.readiness.noteWait("the nodes to form a cluster", err)
 				return err
 			}
@@ -42,23 +43,23 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 
 // formRequest is one request of a step of the form section.
 type formRequest struct {
-	*Forming
+	*description.Forming
 	to    cluster.Node   // the node to ask first, unless the step asks the leader
 	other history.NodeID // empty unless the step has "for"
 }
 
 // formRequests returns the requests of the steps, in the order in which they are sent.
-func formRequests(steps []Forming, nodes []cluster.Node) []formRequest {
+func formRequests(steps []description.Forming, nodes []cluster.Node) []formRequest {
 	var all []formRequest
 	for i := range steps {
 		f := &steps[i]
 		for position, to := range nodes {
-			isAsked := f.On.text == "every" || (position > 0) == (f.On.text == "others")
-			if isAsked && f.For.text == "" {
+			isAsked := f.On.String() == "every" || (position > 0) == (f.On.String() == "others")
+			if isAsked && f.For.String() == "" {
 				all = append(all, formRequest{f, to, ""})
 			}
 			for _, other := range nodes {
-				if isAsked && f.For.text != "" && other.ID != to.ID {
+				if isAsked && f.For.String() != "" && other.ID != to.ID {
 					all = append(all, formRequest{f, to, other.ID})
 				}
 			}
@@ -71,15 +72,15 @@ func formRequests(steps []Forming, nodes []cluster.Node) []formRequest {
 // to ask, it tries the first node, and falls back to the leader if that attempt fails.
 func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []cluster.Node) error {
 	ask := func(n cluster.Node) error {
-		scope := s.launchData(n, nodes)
+		scope := s.clusterRequestData(n, nodes)
 		scope.Other = string(f.other)
-		if err := s.expectOKWith(ctx, n, &f.Question, scope); err != nil {
-			return fmt.Errorf("%s: %w", n.ID, s.describeCheck(n, &f.Question).explainSilence(err, false))
+		if err := s.expectOKWith(ctx, n, &f.RequestTemplate, scope); err != nil {
+			return fmt.Errorf("%s: %w", n.ID, s.describeCheck(n, &f.RequestTemplate).explainSilence(err, false))
 		}
 		return nil
 	}
 	first := nodes[0]
-	switch f.On.text {
+	switch f.On.String() {
 	case "every", "others":
 		return ask(f.to)
 	case "leader":
@@ -87,27 +88,27 @@ func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []clu
 		if err != nil {
 			return fmt.Errorf("the leader is not known: %w", err)
 		}
-		return ask(s.node(leader))
+		return ask(s.Node(leader))
 	}
 	refusal := ask(first)
-	canLead := s.d.Leader != nil && s.d.forNode(first.ID).role == s.d.Leader.Role.text
-	if refusal == nil || f.On.text == "first" || !canLead || errors.Is(refusal, cluster.ErrPermanent) {
+	canLead := s.d.Leader != nil && s.d.RoleOf(first.ID) == s.d.Leader.Role.String()
+	if refusal == nil || f.On.String() == "first" || !canLead || errors.Is(refusal, cluster.ErrPermanent) {
 		return refusal
 	}
 	leader, err := s.findLeader(ctx, nodes)
 	if err != nil || leader == first.ID {
 		return refusal
 	}
-	return ask(s.node(leader))
+	return ask(s.Node(leader))
 }
 
-// launchData returns the template data for a request that may name the addresses of the other nodes.
-func (s *System) launchData(at cluster.Node, nodes []cluster.Node) asking {
-	scope := s.templateData(at, history.Input{})
-	scope.First = string(nodes[0].ID)
+// clusterRequestData returns the template data for a request that may name the addresses of the other nodes.
+func (s *System) clusterRequestData(at cluster.Node, nodes []cluster.Node) description.RequestData {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	scope.launch = s.launched[at.ID]
+
+	scope := s.requestData(at, history.Input{}, description.NewSession(&s.clientIDs), s.launched[at.ID])
+	scope.First = string(nodes[0].ID)
 	return scope
 }
 
@@ -115,8 +116,8 @@ func (s *System) launchData(at cluster.Node, nodes []cluster.Node) asking {
 // stores name the leader by an internal ID, and Senkei learns a node's ID only from that node's own answer.
 func (s *System) findLeader(ctx context.Context, nodes []cluster.Node) (leader history.NodeID, err error) {
 	for _, n := range nodes {
-		leader, err = s.leader(ctx, n)
-		if err == nil || s.d.Leader.isClaimsOnly() { // with claims, one attempt has already asked all nodes
+		leader, err = s.Leader(ctx, n)
+		if err == nil || s.d.Leader.IsClaimsOnly() { // with claims, one attempt has already asked all nodes
 			break
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/internal/base/grpc"
 )
@@ -51,7 +52,7 @@ func tryReadGRPC(t *testing.T, clients string, replacements ...string) (*Descrip
 	folder, err := filepath.Abs("testdata/proto")
 	require.NoError(t, err)
 	text := strings.NewReplacer(append(replacements, "CLIENTS", clients)...).Replace(grpcRegister)
-	return Read([]byte(text), "kv.yaml", folder, nil)
+	return description.Read([]byte(text), "kv.yaml", folder, nil)
 }
 
 func readGRPC(t *testing.T, clients string, replacements ...string) *Description {
@@ -89,7 +90,7 @@ func newGRPCStore(t *testing.T) *grpcStore {
 
 // start serves with the TLS settings of d, and returns the address.
 func (s *grpcStore) start(t *testing.T, d *Description) string {
-	if d.tls.config != nil {
+	if d.Clients.TLS != nil {
 		return startTLSServer(t, d, s)
 	}
 	server := httptest.NewUnstartedServer(s)
@@ -256,7 +257,7 @@ func TestGRPCMistakesNameTheirLine(t *testing.T) {
 		{"NOT_FOUND", "NotFound", `"NotFound" is not a status`},
 		{"UNAVAILABLE, error: \"no leader: 100%$\"", "ABORTED", "this rule is never reached"},
 		{"CLIENTS", "{proto: [none.proto]}", ":5:19: proto: open "},
-		{"CLIENTS", "{proto: [../never.golden]}", "never.golden:1:"},
+		{"CLIENTS", "{proto: [../said.golden]}", "said.golden:1:"},
 	} {
 		_, err := tryReadGRPC(t, "{proto: [kv.proto]}", row[0], row[1])
 		require.ErrorContains(t, err, row[2])
@@ -264,14 +265,18 @@ func TestGRPCMistakesNameTheirLine(t *testing.T) {
 }
 
 func TestCheckRejectsFailForAnAmbiguousGRPCStatus(t *testing.T) {
-	require.Empty(t, readGRPC(t, "{}").unsoundFailRules())
+	require.Empty(t, readGRPC(t, "{}").UnsoundFailRules())
 	for _, rule := range []string{"status: DEADLINE_EXCEEDED", "error: ^UNAVAILABLE"} {
 		d := readGRPC(t, "{}", "status: [FAILED_PRECONDITION, ABORTED]", rule)
-		require.Len(t, d.unsoundFailRules(), 1, rule)
+		require.Len(t, d.UnsoundFailRules(), 1, rule)
 	}
 }
 
 func TestNeedsListsImportedProtoFiles(t *testing.T) {
 	_, files := readGRPC(t, "{proto: [kv.proto]}").Needs(false)
 	require.Equal(t, []string{filepath.FromSlash("common/entry.proto"), "kv.proto"}, files)
+}
+
+func TestResourceExhaustedIsNoDefiniteFailure(t *testing.T) {
+	require.Len(t, readGRPC(t, "{}", "ABORTED", "RESOURCE_EXHAUSTED").UnsoundFailRules(), 1)
 }

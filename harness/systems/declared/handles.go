@@ -3,33 +3,29 @@ package declared
 import (
 	"maps"
 
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 )
 
 // A lock's handle is what its acquire took from the store's answers, such as the ID of a lease. The client keeps
 // it, and the release of the same key gets it as {{.Taken.NAME}}.
 
-// handleNames returns the values that the function f of an object starts with, each of them empty.
-func handleNames(o Object, f Word) map[string]string {
-	names := map[string]string{}
-	if acquire, ok := o.get(string(history.Acquire)); ok && f.text == string(history.Release) {
-		for _, q := range acquire.questions() {
-			maps.Copy(names, q.captureDefaults())
-		}
-	}
-	return names
-}
-
 // keepHandle stores the handle of a lock that was acquired. a is the last answer, which the rule r matched.
-func (c *client) keepHandle(q *Question, r *Rule, a response, scope asking) error {
-	taken, err := r.capture(a)
+func (c *client) keepHandle(
+	q *description.RequestTemplate, r *description.Rule, a protocol.Response, scope description.RequestData,
+) error {
+	taken, err := r.Capture(a)
 	if err != nil {
 		return err
 	}
 	if c.handles == nil {
 		c.handles = map[string]map[string]string{}
 	}
-	c.handles[scope.Key] = scope.with(q.captureDefaults()).with(taken).Taken
+	handle := maps.Clone(scope.Taken)
+	maps.Copy(handle, q.CaptureDefaults())
+	maps.Copy(handle, taken)
+	c.handles[scope.Key] = handle
 	return nil
 }
 

@@ -3,20 +3,16 @@ package declared
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
-	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 )
-
-const readOnlyRegister = `objects: {register: {read: {http: GET /, answers: [{is: ok, value: .}]}}}
-`
 
 // recordingServer answers each request with what answer returns for its path and query.
 func recordingServer(t *testing.T, answer func(uri string) (status int, body string)) (cluster.Node, *[]string) {
@@ -35,7 +31,7 @@ func TestNodesStartInTheDescribedOrder(t *testing.T) {
 	for start, want := range map[string]string{
 		"together": "[[n1 n2 n3]]", "first": "[[n1] [n2 n3]]", "in-turn": "[[n1] [n2] [n3]]",
 	} {
-		s := New(read(t, txnDescriptionHeader+readOnlyRegister+"start: "+start), Options{}).(*System)
+		s := New(read(t, declaredtest.TxnDescriptionHeader+declaredtest.ReadOnlyRegister+"start: "+start), Options{}).(*System)
 		require.Equal(t, want, fmt.Sprint(s.StartOrder([]history.NodeID{"n1", "n2", "n3"})))
 	}
 }
@@ -49,7 +45,7 @@ func TestFormRunsOnceForEachOtherNode(t *testing.T) {
 		}
 		return http.StatusOK, ""
 	})
-	s := New(read(t, txnDescriptionHeader+readOnlyRegister+`form:
+	s := New(read(t, declaredtest.TxnDescriptionHeader+declaredtest.ReadOnlyRegister+`form:
   - {for: others, http: 'POST /{{.Node}}/add/{{.NumberOf .Other}}/{{.Announced "client" .Other}}'}
   - {on: others, http: 'POST /{{.Node}}/follow/{{.First}}/{{sum (.NumberOf .Node) 10}}'}`), Options{}).(*System)
 	e := cluster.Endpoint{Nodes: []history.NodeID{"n1", "n2", "n3"}, Peers: map[history.NodeID]cluster.Ports{
@@ -69,7 +65,7 @@ func TestFormRunsOnceForEachOtherNode(t *testing.T) {
 
 func TestAReleaseGetsTheHandleOfItsAcquire(t *testing.T) {
 	at, asked := recordingServer(t, func(uri string) (int, string) { return http.StatusOK, `{"id": 7, "key": "a"}` })
-	sys := New(read(t, txnDescriptionHeader+`objects:
+	sys := New(read(t, declaredtest.TxnDescriptionHeader+`objects:
   lock:
     acquire:
       steps:
@@ -93,7 +89,7 @@ func TestWhereAcceptsAList(t *testing.T) {
 	at, _ := recordingServer(t, func(uri string) (int, string) {
 		return http.StatusOK, fmt.Sprintf(`{"status": %q, "n": %s}`, uri[1:2], uri[2:])
 	})
-	sys := New(read(t, txnDescriptionHeader+`objects:
+	sys := New(read(t, declaredtest.TxnDescriptionHeader+`objects:
   register:
     write:
       http: PUT /{{.Key}}
@@ -109,32 +105,4 @@ func TestWhereAcceptsAList(t *testing.T) {
 		_, err := invoke(t, sys, at, history.OnRegister, history.Input{F: history.Write, Key: key, Value: "1"})
 		require.Equal(t, want, cluster.OutcomeOf(err), key)
 	}
-}
-
-func TestAProxyAloneDoesNotMakeANodeReady(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer l.Close()
-	var reacts atomic.Bool
-	go func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			if reacts.Load() {
-				_ = conn.Close()
-			}
-			defer conn.Close()
-		}
-	}()
-	var ports proxiedPorts
-	address := l.Addr().String()
-	ports.reacts.Store(address, false)
-	_, err = ports.probe(t.Context(), address)
-	require.NoError(t, err, "a server that has never reacted")
-	reacts.Store(true)
-	for known, _ := ports.reacts.Load(address); known == false; known, _ = ports.reacts.Load(address) {
-		_, err = ports.probe(t.Context(), address)
-		require.NoError(t, err)
-	}
-	reacts.Store(false)
-	_, err = ports.probe(t.Context(), address)
-	require.ErrorIs(t, err, errNoReaction)
 }

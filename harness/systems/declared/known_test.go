@@ -1,40 +1,19 @@
 package declared
 
 import (
-	"encoding/json"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 )
 
-func TestKnownSystemsHavePromiseAndRegister(t *testing.T) {
-	require.NotEmpty(t, Known())
-	for _, d := range Known() {
-		require.NotEmpty(t, d.About.text, d.System)
-		require.NotEmpty(t, d.Promise.Note.text, d.System)
-		require.NotEmpty(t, d.Functions("register"), d.System)
-		require.Empty(t, d.unsoundFailRules(), d.System)
-		for _, p := range d.Processes {
-			require.NotEmpty(t, p.Value.Image.text, "users get the official image")
-		}
-	}
-}
-
-func TestNeedsNamesSystemInsteadOfShell(t *testing.T) {
-	for _, d := range Known() {
-		programs, _ := d.Needs(true)
-		require.NotContains(t, programs, "sh", d.System)
-		if d.System.text == "postgresql" {
-			require.Equal(t, []string{"postgresql"}, programs)
-		}
-	}
-}
-
 func TestFailAndAbsentRulesHaveComments(t *testing.T) {
-	for _, name := range KnownNames() {
-		text, err := Source(name)
+	for _, name := range known.Names() {
+		text, err := known.Source(name)
 		require.NoError(t, err)
 		for line := range strings.Lines(string(text)) {
 			if regexp.MustCompile("is: (fail|absent|gone)").MatchString(line) {
@@ -44,30 +23,11 @@ func TestFailAndAbsentRulesHaveComments(t *testing.T) {
 	}
 }
 
-func TestSchemaMatchesFields(t *testing.T) {
-	var schema struct {
-		Properties map[string]struct {
-			Properties           map[string]any
-			AdditionalProperties any
-		}
-		AnyOf []struct{ Required []string }
-	}
-	require.NoError(t, json.Unmarshal(Schema(), &schema))
-	require.Equal(t, []string{"system", "promise"}, schema.AnyOf[0].Required)
-	for name := range schema.Properties {
-		_, err := Read([]byte(name+": {}\n"), "x.yaml", "/", nil)
-		require.NotContains(t, err.Error(), "unknown field", name)
-	}
-	require.Contains(t, schema.Properties["leader"].Properties, "http", "fields that structs share")
-	_, err := Read([]byte("nonesuch: 1\n"), "x.yaml", "/", nil)
-	require.ErrorContains(t, err, "nonesuch")
-}
-
 func TestTellsAddresses(t *testing.T) {
 	galera, err := ReadFile("images/galera.yaml")
 	require.NoError(t, err)
 	require.True(t, galera.TellsAddresses())
-	for _, d := range Known() {
+	for _, d := range description.Known() {
 		require.False(t, d.TellsAddresses(), d.System)
 	}
 }

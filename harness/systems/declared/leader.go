@@ -9,6 +9,8 @@ import (
 	"strconv"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 )
 
@@ -28,7 +30,7 @@ func (l leaderSystem) Unwrap() cluster.System { return l.System }
 // Status asks a node for its leader, term and log position.
 func (l leaderSystem) Status(ctx context.Context, at cluster.Node) (cluster.Status, error) {
 	ask := l.statusByName
-	if l.d.Leader.isClaimsOnly() {
+	if l.d.Leader.IsClaimsOnly() {
 		ask = l.statusByClaims
 	}
 	status, err := ask(ctx, at)
@@ -45,26 +47,26 @@ func (l leaderSystem) Status(ctx context.Context, at cluster.Node) (cluster.Stat
 func (l leaderSystem) statusByName(ctx context.Context, at cluster.Node) (cluster.Status, error) {
 	name, status, err := l.queryLeader(ctx, at)
 	if err != nil {
-		return cluster.Status{}, l.d.storeError(err)
+		return cluster.Status{}, l.d.StoreError(err)
 	}
 	l.mu.Lock()
 	status.Node, status.Leader = at.ID, l.resolveName(name)
 	l.mu.Unlock()
-	if given := formatValue(name); status.Leader == "" && name != nil && !meansNobody(given) {
-		status.UnknownLeader = truncate(l.d.redact(given))
+	if given := protocol.FormatValue(name); status.Leader == "" && name != nil && !MeansNobody(given) {
+		status.UnknownLeader = protocol.Truncate(l.d.Redact(given))
 	}
 
 	status.Leads = status.Leader == at.ID
 	if claims := l.d.Leader.Claims; claims != nil {
-		status.Leads = l.expectOK(ctx, at, claims) == nil
+		status.Leads = l.ExpectOK(ctx, at, claims) == nil
 	}
 	return status, nil
 }
 
-// leader asks the given node who the leader is. If the store's nodes cannot name the leader, it looks for a
+// Leader asks the given node who the leader is. If the store's nodes cannot name the leader, it looks for a
 // node that claims to be the leader instead.
-func (s *System) leader(ctx context.Context, at cluster.Node) (history.NodeID, error) {
-	if s.d.Leader.isClaimsOnly() {
+func (s *System) Leader(ctx context.Context, at cluster.Node) (history.NodeID, error) {
+	if s.d.Leader.IsClaimsOnly() {
 		return s.leaderByClaims(ctx, at)
 	}
 	v, _, err := s.queryLeader(ctx, at)
@@ -74,83 +76,83 @@ func (s *System) leader(ctx context.Context, at cluster.Node) (history.NodeID, e
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	leader := s.resolveName(v)
-	switch name := formatValue(v); {
+	switch name := protocol.FormatValue(v); {
 	case leader != "":
 		return leader, nil
-	case v == nil || meansNobody(name):
+	case v == nil || MeansNobody(name):
 		return "", fmt.Errorf("%s knows no leader", at.ID)
 	default:
-		return "", &unclearError{
-			why: string(at.ID) + " names a leader that is not one of the nodes (if that means nobody, let a rule " +
+		return "", &protocol.UnclearError{
+			Why: string(at.ID) + " names a leader that is not one of the nodes (if that means nobody, let a rule " +
 				"under leader.answers say fail to it)",
-			answer: truncate(name),
+			Summary: protocol.Truncate(name),
 		}
 	}
 }
 
-// meansNobody reports whether a leader's name, which belongs to no node, says that there is no leader. etcd says that
+// MeansNobody reports whether a leader's name, which belongs to no node, says that there is no leader. etcd says that
 // with 0, and stores that count their nodes from 0 say it with -1.
-func meansNobody(name string) bool {
+func MeansNobody(name string) bool {
 	number, err := strconv.ParseInt(name, 10, 64)
 	return name == "" || err == nil && number <= 0
 }
 
-// rawLeaderName asks a node for the leader, and returns the name exactly as the node gave it, for use in an
+// RawLeaderName asks a node for the leader, and returns the name exactly as the node gave it, for use in an
 // error message. If there is no name, it returns a text that says why.
-func (s *System) rawLeaderName(ctx context.Context, at cluster.Node) string {
-	a, err := s.poll(ctx, at, &s.d.Leader.Question)
+func (s *System) RawLeaderName(ctx context.Context, at cluster.Node) string {
+	a, err := s.poll(ctx, at, &s.d.Leader.RequestTemplate)
 	if err != nil {
 		return err.Error()
 	}
-	rule := s.d.matchingRule(&Question{Answers: s.d.Leader.Answers}, a, s.templateData(at, history.Input{}))
+	rule := s.d.MatchingRule(&description.RequestTemplate{Answers: s.d.Leader.Answers}, a, s.templateData(at, history.Input{}))
 	if rule == nil {
-		rule = &Rule{}
+		rule = &description.Rule{}
 	}
-	v, ok := rule.lookup(a, s.d.Leader.Is.text)
+	v, ok := rule.Lookup(a, s.d.Leader.Is.String())
 	if !ok {
-		return "nothing, in " + summarize(a)
+		return "nothing, in " + protocol.Summarize(a)
 	}
-	return truncate(formatValue(v))
+	return protocol.Truncate(protocol.FormatValue(v))
 }
 
 // queryLeader sends the leader request to a node. It returns the leader's name as the node gave it, and a status with
 // the node's term and log position.
 func (s *System) queryLeader(ctx context.Context, at cluster.Node) (name any, status cluster.Status, err error) {
 	how := s.d.Leader
-	a, err := s.poll(ctx, at, &how.Question)
+	a, err := s.poll(ctx, at, &how.RequestTemplate)
 	if err != nil {
 		return nil, status, err
 	}
 
 	// NATS names its leader by server_name, which need not be the node's name. The answer comes from the leader, so
 	// only the greeting tells the name of the server that we asked.
-	if a.serverName != "" {
+	if a.ServerName != "" {
 		s.mu.Lock()
-		s.names[a.serverName] = at.ID
+		s.names[a.ServerName] = at.ID
 		s.mu.Unlock()
 	}
 
-	if a.ambiguity != nil {
-		return nil, status, unclearf(a, "the answer is ambiguous, as %v", a.ambiguity)
+	if a.Ambiguity != nil {
+		return nil, status, protocol.Unclearf(a, "the answer is ambiguous, as %v", a.Ambiguity)
 	}
-	if a.serverError != "" || a.status >= 300 {
-		return nil, status, fmt.Errorf("it answered %s", summarize(a))
+	if a.ServerError != "" || a.Status >= 300 {
+		return nil, status, fmt.Errorf("it answered %s", protocol.Summarize(a))
 	}
-	rule := &Rule{}
+	rule := &description.Rule{}
 	if len(how.Answers) > 0 {
-		rule = s.d.matchingRule(&Question{Answers: how.Answers}, a, s.templateData(at, history.Input{}))
-		if rule == nil || rule.Is.text != "ok" {
-			return nil, status, fmt.Errorf("it answered %s", summarize(a))
+		rule = s.d.MatchingRule(&description.RequestTemplate{Answers: how.Answers}, a, s.templateData(at, history.Input{}))
+		if rule == nil || rule.Is.String() != "ok" {
+			return nil, status, fmt.Errorf("it answered %s", protocol.Summarize(a))
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	self, hasSelf := rule.lookup(a, how.Self.text)
-	if hasSelf && how.Self.text != "" && formatValue(self) != "-1" { // a node that is starting may have no ID yet
-		s.names[formatValue(self)] = at.ID
+	self, hasSelf := rule.Lookup(a, how.Self.String())
+	if hasSelf && how.Self.String() != "" && protocol.FormatValue(self) != "-1" { // a node that is starting may have no ID yet
+		s.names[protocol.FormatValue(self)] = at.ID
 	}
 	numbers := []struct {
-		at   Word
+		at   description.Scalar
 		what string
 		to   *uint64
 	}{
@@ -160,29 +162,29 @@ func (s *System) queryLeader(ctx context.Context, at cluster.Node) (name any, st
 		{how.Applied, "an index", &status.Applied},
 	}
 	for _, number := range numbers {
-		if number.at.text == "" {
+		if number.at.String() == "" {
 			continue
 		}
-		v, _ := rule.lookup(a, number.at.text)
-		*number.to, err = strconv.ParseUint(formatValue(v), 10, 64)
+		v, _ := rule.Lookup(a, number.at.String())
+		*number.to, err = strconv.ParseUint(protocol.FormatValue(v), 10, 64)
 		if err != nil {
-			return nil, status, unclearf(a, "the field at %s is not %s", number.at, number.what)
+			return nil, status, protocol.Unclearf(a, "the field at %s is not %s", number.at, number.what)
 		}
 	}
-	if how.State.text != "" {
-		v, ok := rule.lookup(a, how.State.text)
+	if how.State.String() != "" {
+		v, ok := rule.Lookup(a, how.State.String())
 		if !ok {
-			return nil, status, unclearf(a, "the answer has no %s", how.State)
+			return nil, status, protocol.Unclearf(a, "the answer has no %s", how.State)
 		}
-		status.State = s.digest(formatValue(v))
+		status.State = s.digest(protocol.FormatValue(v))
 	}
-	name, _ = rule.lookup(a, how.Is.text)
+	name, _ = rule.Lookup(a, how.Is.String())
 	return name, status, nil
 }
 
 // digest returns state unchanged if it is short and holds no secret, and a hash of it otherwise.
 func (s *System) digest(state string) string {
-	if len(state) <= 32 && s.d.redact(state) == state {
+	if len(state) <= 32 && s.d.Redact(state) == state {
 		return state
 	}
 	sum := sha256.Sum256([]byte(state))
@@ -191,9 +193,9 @@ func (s *System) digest(state string) string {
 
 // resolveName returns the node that v names, or "" if the name is unknown. s.mu must be held.
 func (s *System) resolveName(v any) history.NodeID {
-	name := formatValue(v)
+	name := protocol.FormatValue(v)
 	if pair, ok := v.([]any); ok && len(pair) >= 2 {
-		name = net.JoinHostPort(formatValue(pair[0]), formatValue(pair[1]))
+		name = net.JoinHostPort(protocol.FormatValue(pair[0]), protocol.FormatValue(pair[1]))
 	}
 	if id, ok := s.names[name]; ok {
 		return id
@@ -204,8 +206,8 @@ func (s *System) resolveName(v any) history.NodeID {
 	return s.nodeWithHost(name)
 }
 
-// node returns the addresses through which the harness reaches a node.
-func (s *System) node(id history.NodeID) cluster.Node {
+// Node returns the addresses through which the harness reaches a node.
+func (s *System) Node(id history.NodeID) cluster.Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.nodes[id]

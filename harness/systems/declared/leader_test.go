@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testport"
@@ -18,7 +19,7 @@ import (
 const raftStatus = `leader: {http: GET /status, leader: leader, term: term, commit: log.commit, last: log.last, applied: log.applied, state: data}`
 
 func TestStatusReportsLogPosition(t *testing.T) {
-	d := read(t, strings.Replace(fakeStoreDescription, `leader: {http: "GET /status?{{.Node}}", leader: leader}`,
+	d := read(t, strings.Replace(declaredtest.FakeStoreDescription, `leader: {http: "GET /status?{{.Node}}", leader: leader}`,
 		raftStatus, 1))
 	ask := func(body string) (cluster.Status, error) {
 		view, err := cluster.SystemAs[cluster.LeaderView](New(d, Options{}))
@@ -62,7 +63,7 @@ func TestStatusKeepsALeadersNameThatNoNodeHas(t *testing.T) {
 		`{"leader": "http://elsewhere:7"}`: "http://elsewhere:7", `{"leader": 2}`: "2",
 		`{"leader": "n1"}`: "", `{"leader": 0}`: "", `{"leader": null}`: "",
 	} {
-		view, err := cluster.SystemAs[cluster.LeaderView](New(read(t, fakeStoreDescription), Options{}))
+		view, err := cluster.SystemAs[cluster.LeaderView](New(read(t, declaredtest.FakeStoreDescription), Options{}))
 		require.NoError(t, err)
 		at := fixedServer(t, 200, body, nil)
 		view.(leaderSystem).nodes[at.ID] = at
@@ -73,15 +74,8 @@ func TestStatusKeepsALeadersNameThatNoNodeHas(t *testing.T) {
 	}
 }
 
-func TestStateRequiresAppliedIndex(t *testing.T) {
-	_, err := Read([]byte(strings.Replace(fakeStoreDescription, `leader: leader}`,
-		`leader: leader, commit: c, state: s}`, 1)), "store.yaml", ".", nil)
-
-	golden.Says(t, err)
-}
-
 func TestAnOperationThatFindsNoLeaderHidesNothing(t *testing.T) {
-	d := read(t, fakeStoreDescription+"clients: {of: leader}\n")
+	d := read(t, declaredtest.FakeStoreDescription+"clients: {of: leader}\n")
 	for leader, want := range map[string]history.ErrorKind{
 		"null": history.OtherError, "0": history.OtherError, "-1": history.OtherError, `"-2"`: history.OtherError,
 		`"who"`: history.NotAsked,

@@ -19,7 +19,7 @@ import (
 
 // withMasking returns a client whose values and errors hold no secrets. It returns c if there are none.
 func (s *System) withMasking(c cluster.Client, o history.Object) cluster.Client {
-	if s.d.secrets.Redactor == nil {
+	if s.d.Secrets() == nil {
 		return c
 	}
 	return withStarterOf(c, maskedClient{c, s, o})
@@ -35,7 +35,7 @@ func (c maskedClient) Invoke(ctx context.Context, in history.Input) (history.Out
 	c.s.values.exempt(in.Key + "\n" + string(in.Value) + "\n" + string(in.Expect))
 	out, err := c.Client.Invoke(ctx, in)
 	out.Value = c.s.values.mask(out.Value, !computesNumbers(c.object) && !in.F.SpansKeys())
-	return out, c.s.d.redactError(err)
+	return out, c.s.d.RedactError(err)
 }
 
 // computesNumbers reports whether a correct store returns numbers that no client wrote, and whose size matters. Such a
@@ -56,9 +56,10 @@ type valueMasker struct {
 	uses     map[string]int    // how many different texts gave each masked text
 }
 
-func newValueMasker(s secrets) *valueMasker {
+// newValueMasker returns a masker for the secrets. redactor must be the result of [redact.New] for them.
+func newValueMasker(redactor *redact.Redactor, secrets redact.Set, public []string) *valueMasker {
 	return &valueMasker{
-		secrets: maps.Clone(s.values), public: s.public, redactor: s.Redactor,
+		secrets: maps.Clone(secrets), public: public, redactor: redactor,
 		aliases: map[string]string{}, uses: map[string]int{},
 	}
 }

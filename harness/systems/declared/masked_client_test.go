@@ -10,7 +10,7 @@ import (
 )
 
 func valueMaskerOf(values redact.Set) *valueMasker {
-	return newValueMasker(secrets{Redactor: redact.New(values), values: values})
+	return newValueMasker(redact.New(values), values, nil)
 }
 
 func TestMaskingKeepsDifferentValuesDifferent(t *testing.T) {

@@ -16,23 +16,6 @@ import (
 // Such an answer promises that the request had no effect, so the same operation may go to another node. Every operation
 // still asks the client's own node first. A follower that wrongly serves, or a second leader, would not show otherwise.
 
-// notLeader is the word with which a rule or a client program says that only the leader serves the request.
-const notLeader = "not-leader"
-
-// hasNotLeaderRule reports whether a rule of some operation says not-leader.
-func (d *Description) hasNotLeaderRule() bool {
-	for _, o := range d.Objects {
-		for i := range o.Value {
-			for _, q := range o.Value[i].Value.questions() {
-				if hasVerdict(q.Answers, notLeader) {
-					return true
-				}
-			}
-		}
-	}
-	return hasVerdict(d.Clients.Answers, notLeader)
-}
-
 // askOtherNodes offers an operation of type f to each other node in turn, until one takes it up. The node "first" has
 // refused it with the error refusal, which stands if all others refuse too, or are down.
 func (s *System) askOtherNodes(
@@ -75,9 +58,9 @@ func (s *System) leaderCandidates(n history.NodeID) (others []cluster.Node) {
 		ids = slices.Concat(ids[start:], ids[:start])
 	}
 
-	role := s.d.forNode(n)
+	role := s.d.ForNode(n)
 	for _, id := range ids {
-		if id != n && role.includes(id) {
+		if id != n && role.Includes(id) {
 			others = append(others, s.nodes[id])
 		}
 	}

@@ -8,12 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 	"senkei/history"
 )
 
 // registerWithRules describes a register whose reads and writes have the given rules.
 func registerWithRules(t *testing.T, read, write string) cluster.System {
-	d, err := Read(fmt.Appendf(nil, `
+	d, err := description.Read(fmt.Appendf(nil, `
 system: kv
 promise: {consistency: linearizable}
 endpoints: 127.0.0.1:1
@@ -73,9 +75,9 @@ func TestValueThatNoHistoryHoldsIsUnclear(t *testing.T) {
 
 func knownS3(t *testing.T, set map[string]string) cluster.System {
 	set["access_key"], set["secret_key"] = "access-key", "secret-key"
-	text, err := knownFiles.ReadFile("known/s3.yaml")
+	text, err := known.Source("s3")
 	require.NoError(t, err)
-	d, err := Read(text, "s3", "", set)
+	d, err := description.Read(text, "s3", "", set)
 	require.NoError(t, err)
 	return New(d, Options{})
 }
@@ -97,13 +99,5 @@ func TestS3BucketIsCreatedInItsRegion(t *testing.T) {
 		sys := knownS3(t, map[string]string{"create_bucket": "true", "region": region})
 		require.NoError(t, sys.(cluster.Former).Form(t.Context(), []cluster.Node{fixedServer(t, 200, "", &asked)}))
 		require.Equal(t, isNamed, strings.Contains(asked, "<LocationConstraint>"+region+"<"), asked)
-	}
-}
-
-func TestEmptyTextIsAbsent(t *testing.T) {
-	for o, want := range map[history.Object]history.Value{history.OnText: history.Absent, history.OnRegister: `""`} {
-		got, err := normalizeResult(o, history.Input{F: history.Read}, `""`)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
 	}
 }

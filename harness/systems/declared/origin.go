@@ -1,9 +1,6 @@
 package declared
 
 import (
-	"maps"
-	"slices"
-
 	"senkei/harness/cluster"
 )
 
@@ -19,16 +16,18 @@ type Origin struct {
 
 // OriginOf returns the origin of a result of [New]. For any other system, it returns the zero value.
 func OriginOf(sys cluster.System) Origin {
-	if l, ok := sys.(leaderSystem); ok {
-		sys = l.System
-	}
-	s, ok := sys.(*System)
-	if !ok {
+	s := SystemOf(sys)
+	if s == nil {
 		return Origin{}
 	}
-	origin := Origin{Description: s.d, Options: s.o, Source: s.d.source}
-	for _, name := range slices.Sorted(maps.Keys(s.d.overrides)) {
-		origin.Set = append(origin.Set, name+"="+s.d.overrides[name])
+	return Origin{Description: s.d, Options: s.o, Source: s.d.Source(), Set: s.d.Overrides()}
+}
+
+// SystemOf returns the [System] behind a result of [New], or nil for any other system.
+func SystemOf(sys cluster.System) *System {
+	if l, ok := sys.(leaderSystem); ok {
+		return l.System
 	}
-	return origin
+	s, _ := sys.(*System)
+	return s
 }

@@ -10,6 +10,8 @@ import (
 
 	"senkei/checker/changes"
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 )
@@ -48,9 +50,9 @@ func (c placeholderClient) Invoke(ctx context.Context, in history.Input) (histor
 	}
 
 	// The refusal for an empty key may have no value at all. That is a gap in the rules, but no sign of corruption.
-	if why, ok := errors.AsType[*unclearError](err); ok && why.unreadable != 0 && in.F == history.CAS {
+	if why, ok := errors.AsType[*protocol.UnclearError](err); ok && why.Unreadable != 0 && in.F == history.CAS {
 		if c.registers.interpret(in, history.Text(""), before) != literal {
-			why.unreadable = 0
+			why.Unreadable = 0
 		}
 	}
 
@@ -109,14 +111,16 @@ type keyState struct {
 
 func newRegisterTracker(d *Description) *registerTracker {
 	p := d.Promise
-	mayLoseWrites := p.Crash.text == "keeps-acknowledged" || p.Crash.text == "keeps-nothing"
+	mayLoseWrites := p.Crash.String() == "keeps-acknowledged" || p.Crash.String() == "keeps-nothing"
 
-	register, _ := d.Objects.get(string(history.OnRegister))
-	cas, _ := register.get(string(history.CAS))
-	hasAbsentRule := slices.ContainsFunc(cas.questions(), func(q *Question) bool { return hasVerdict(q.Answers, "absent") })
+	register, _ := d.Objects.Get(string(history.OnRegister))
+	cas, _ := register.Get(string(history.CAS))
+	hasAbsentRule := slices.ContainsFunc(cas.Requests(), func(q *description.RequestTemplate) bool {
+		return description.HasVerdict(q.Answers, "absent")
+	})
 
 	return &registerTracker{
-		mayMissWrites:   p.Consistency.text != "linearizable" || p.Reads.text == "stale" || mayLoseWrites,
+		mayMissWrites:   p.Consistency.String() != "linearizable" || p.Reads.String() == "stale" || mayLoseWrites,
 		keys:            map[string]keyState{},
 		data:            map[history.Value]bool{},
 		hasAbsentAnswer: hasAbsentRule,

@@ -11,12 +11,13 @@ import (
 
 	"senkei/checker/changes"
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 )
 
 // registerWithCAS describes a register whose compare-and-set has the given rules before the usual ones.
 func registerWithCAS(t *testing.T, promise, rules string) *System {
-	d, err := Read(fmt.Appendf(nil, `
+	d, err := description.Read(fmt.Appendf(nil, `
 system: kv
 promise: {%s}
 endpoints: 127.0.0.1:1

@@ -1,14 +1,12 @@
 package declared
 
 import (
-	"encoding/json"
 	"fmt"
-	"maps"
-	"regexp"
-	"slices"
 	"strings"
 
 	"senkei/harness/cluster/traits"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 )
 
@@ -22,9 +20,9 @@ func (s *System) ProposeNotLeader(n history.NodeID) string {
 	switch {
 	case hasAnswered:
 		return fmt.Sprintf("put {%s, is: %s} first among the rules for its answer, such as clients.answers",
-			strings.Join(s.d.conditionsOnRefusal(latest.(response)), ", "), notLeader)
+			strings.Join(s.d.ConditionsOnRefusal(latest.(protocol.Response)), ", "), description.NotLeader)
 	case s.d.Program != nil:
-		return fmt.Sprintf(`make the client program answer {"is": %q} for it`, notLeader)
+		return fmt.Sprintf(`make the client program answer {"is": %q} for it`, description.NotLeader)
 	case s.d.Leader != nil:
 		return "add `clients: {of: leader}`"
 	default:
@@ -32,43 +30,5 @@ func (s *System) ProposeNotLeader(n history.NodeID) string {
 	}
 }
 
-// constantStart matches the beginning of an answer, up to where it may name a key, a node or a time.
-var constantStart = regexp.MustCompile(`^[^0-9/_]{0,30}`)
-
-// conditionsOnRefusal returns conditions that fit an answer which is no success, whatever the request was. They look at its
-// text too, so that the rule can stand before one that names only the status.
-func (d *Description) conditionsOnRefusal(a response) []string {
-	field, text := "match", a.text
-	if a.serverError != "" {
-		field, text = "error", a.serverError
-	}
-
-	start := constantStart.FindString(text)
-	if start == "" && text != "" { // as in an SQL state
-		start, _, _ = strings.Cut(text, " ")
-	}
-	return append(statusCondition(a), field+": "+d.quotedPattern(start, text == ""))
-}
-
 // ProposeAbsent implements [traits.RuleProposer].
-func (s *System) ProposeAbsent(tombstone history.Value) string {
-	register, _ := s.d.Objects.get(string(history.OnRegister))
-	read, _ := register.get(string(history.Read))
-	questions := read.questions()
-	rules := s.d.rulesFor(questions[len(questions)-1])
-	i := slices.IndexFunc(rules, (*Rule).expectsValue)
-	if i < 0 || s.d.usesProgramFor(history.OnRegister) {
-		return "make the client program return null for it"
-	}
-	rule := rules[i]
-
-	// A record may differ from key to key, as in the time of the delete.
-	condition := fmt.Sprintf("where: {%q: %q}", rule.Value.text, unquoted(tombstone))
-	var record map[string]any
-	if json.Unmarshal([]byte(tombstone), &record) == nil && len(record) > 0 {
-		condition = fmt.Sprintf("match: %q", regexp.QuoteMeta(slices.Min(slices.Collect(maps.Keys(record)))))
-	} else if strings.HasPrefix(rule.Value.text, matchPrefix) {
-		condition = fmt.Sprintf("match: %q, %s", rule.Match, condition)
-	}
-	return fmt.Sprintf("put {%s, is: absent} before %s", condition, rule.Is.whereInDescription())
-}
+func (s *System) ProposeAbsent(tombstone history.Value) string { return s.d.ProposeAbsent(tombstone) }

@@ -20,6 +20,9 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/local"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
+	"senkei/harness/systems/declared/known"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 	"senkei/workloads"
@@ -104,7 +107,7 @@ func startStore(t *testing.T, text, program string) (cluster.System, string) {
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skipf("%s is not installed", program)
 	}
-	d, err := Read([]byte(text), "store.yaml", "/", nil)
+	d, err := description.Read([]byte(text), "store.yaml", "/", nil)
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
 	c, err := local.New(local.Options{Dir: t.TempDir(), Run: "proxy"}).Start(t.Context(), sys, history.OnRegister,
@@ -129,7 +132,7 @@ func disturbEveryStep(
 	}
 	write := func(key string) history.Input {
 		if object == history.OnStore {
-			return transaction(writeTo(key+"a", "7"), writeTo(key+"b", "7")).Input
+			return txnOf(txnWrite(key+"a", "7"), txnWrite(key+"b", "7"))
 		}
 		return history.Input{F: history.Write, Key: key, Value: "7"}
 	}
@@ -148,7 +151,7 @@ func disturbEveryStep(
 	written := func(key string) bool {
 		read := history.Input{F: history.Read, Key: key}
 		if object == history.OnStore {
-			read = transaction(readOf(key+"a"), readOf(key+"b")).Input
+			read = txnOf(txnRead(key+"a"), txnRead(key+"b"))
 		}
 		c := sys.Open(node(server), object)
 		defer c.Close()
@@ -235,7 +238,7 @@ func registerHandler() http.Handler {
 func TestOutcomesAreSoundUnderConnectionFaults(t *testing.T) {
 	testlevel.Slow(t, testlevel.Store)
 	known := func(name string) string {
-		text, err := Source(name)
+		text, err := known.Source(name)
 		require.NoError(t, err)
 		return string(text)
 	}
@@ -256,7 +259,7 @@ func TestOutcomesAreSoundUnderConnectionFaults(t *testing.T) {
 			d := readGRPC(t, clients)
 			store := newGRPCStore(t)
 			refusal := goAway
-			if d.tls.config != nil {
+			if d.Clients.TLS != nil {
 				refusal = tlsAlert
 			}
 			disturbEveryStep(t, New(d, Options{}), store.start(t, d), history.OnRegister, always(refusal))
@@ -300,13 +303,6 @@ write: {nats: "kv.{{.Key}}", body: "{{.Value}}", answers: [{has: seq, is: ok}]}}
 	})
 }
 
-func TestRedisDoesNotReconnectInTheMiddleOfAnOperation(t *testing.T) {
-	l := &redisConn{address: "127.0.0.1:1"}
-	_, err := l.send(t.Context(), request{words: []string{"EXEC"}, continues: true})
-	require.ErrorIs(t, err, errConnectionLost)
-	require.ErrorIs(t, err, cluster.ErrNoEffect)
-}
-
 func TestRedisTransactionEndsWithItsConnection(t *testing.T) {
 	sys := New(read(t, `{system: redis, promise: {consistency: linearizable}, ports: {redis: 0},
 processes: {redis: {binary: sh}}, objects: {store: {
@@ -334,7 +330,7 @@ append: {redis: [APPEND, "{{.Key}}", "{{.Value}}"], answers: [{match: "[0-9]", i
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"redis": l.Addr().String()}}
 	const transactions = 300 // the client notices the hang-up before its next command only now and then
 	for range transactions {
-		_, err := invoke(t, sys, at, history.OnStore, transaction(writeTo("a", "7"), writeTo("b", "7")).Input)
+		_, err := invoke(t, sys, at, history.OnStore, txnOf(txnWrite("a", "7"), txnWrite("b", "7")))
 		require.Error(t, err)
 	}
 	require.NoError(t, l.Close())
@@ -346,9 +342,16 @@ append: {redis: [APPEND, "{{.Key}}", "{{.Value}}"], answers: [{match: "[0-9]", i
 }
 
 func TestNestedRedisErrorIsUnknown(t *testing.T) {
-	parts, err := reply("*2\r\n+OK\r\n-WRONGTYPE no\r\n")
+	at := oneConnectionServer(t, func(conn net.Conn) {
+		_, _ = conn.Read(make([]byte, 4096))
+		_, _ = io.WriteString(conn, "*2\r\n+OK\r\n-WRONGTYPE no\r\n")
+	})
+	conn := protocol.NewConn("redis", protocol.Config{Address: at.Ports["client"]})
+	defer conn.Close()
+	parts, err := conn.Send(t.Context(), protocol.Request{Words: []string{"EXEC"}})
 	require.NoError(t, err)
-	_, err = (*Rule)(nil).output(redisResponse(parts), history.Input{F: history.Write})
+
+	_, err = (*description.Rule)(nil).Output(parts, history.Input{F: history.Write})
 	require.ErrorContains(t, err, "one of its parts is the error WRONGTYPE")
 	require.Equal(t, history.Unknown, cluster.OutcomeOf(err))
 }

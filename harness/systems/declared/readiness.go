@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/textfmt"
@@ -62,36 +63,22 @@ type readinessCheck struct {
 	where   string // its file and line
 	port    string // the name of the port that it asks
 	address string // on which the node should listen for that port
-	advice  string // see adviseOnSilence
+	advice  string // see AdviseOnSilence
 }
 
-func (s *System) describeCheck(at cluster.Node, q *Question) readinessCheck {
+func (s *System) describeCheck(at cluster.Node, q *description.RequestTemplate) readinessCheck {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	// The address that Senkei dials may be a proxy's, which means nothing to the user.
-	d := s.d.forNode(at.ID)
-	port := d.port(q)
+	d := s.d.ForNode(at.ID)
+	port := d.Port(q)
 	address := cmp.Or(s.launched[at.ID].Listen[port], at.Ports[port])
-	check := readinessCheck{where: s.d.fileAndLine(q.position()), port: port, address: address}
+	check := readinessCheck{where: s.d.FileAndLine(q), port: port, address: address}
 	if !s.readiness.hasBeenReady(at.ID) {
-		check.advice = d.adviseOnSilence(s.launched[at.ID], port)
+		check.advice = d.AdviseOnSilence(s.launched[at.ID], port)
 	}
 	return check
-}
-
-// fileAndLine is like [position.where], but also names the description's own file, or the description if it has none.
-func (d *Description) fileAndLine(p position) string {
-	switch {
-	case p.origin != "":
-	case d.source == "":
-		return p.where() + " of the description of " + d.System.text
-	case slices.Contains(KnownNames(), d.source):
-		p.origin = d.source
-	default:
-		return p.where() + " of " + d.source
-	}
-	return p.where()
 }
 
 // recordFailure handles a failed readiness check of a node, and returns err with a more helpful message.

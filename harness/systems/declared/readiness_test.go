@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testport"
 )
@@ -16,7 +18,7 @@ import (
 func TestSlowStartIsReportedOnce(t *testing.T) {
 	address := testport.Reserve(t)
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"client": address}}
-	described := read(t, strings.Replace(fakeStoreDescription, "leader:", "ready: [{tcp: client}]\nleader:", 1))
+	described := read(t, strings.Replace(declaredtest.FakeStoreDescription, "leader:", "ready: [{tcp: client}]\nleader:", 1))
 
 	var told []string
 	sys := New(described, Options{Waits: func(text string) { told = append(told, text) }}).(leaderSystem)
@@ -58,7 +60,7 @@ func TestADeadPortBehindAProxyIsNamedOnce(t *testing.T) {
 		}
 	})
 
-	described, err := ReadKnown("redis-sentinel", nil)
+	described, err := description.ReadKnown("redis-sentinel", nil)
 	require.NoError(t, err)
 	var told []string
 	sys := New(described, Options{Waits: func(text string) { told = append(told, text) }}).(leaderSystem)

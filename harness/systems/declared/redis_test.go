@@ -12,6 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
+	"senkei/harness/systems/declared/known"
 	"senkei/history"
 	"senkei/internal/dev/testport"
 )
@@ -40,21 +43,21 @@ func startRedis(t *testing.T, address string, args ...string) (kill func()) {
 	})
 	t.Cleanup(kill)
 	require.Eventually(t, func() bool {
-		l := &redisConn{address: address}
-		defer l.close()
-		a, err := l.send(t.Context(), request{words: []string{"PING"}})
-		return err == nil && !strings.HasPrefix(a.serverError, "LOADING")
+		l := protocol.NewConn("redis", protocol.Config{Address: address})
+		defer l.Close()
+		a, err := l.Send(t.Context(), protocol.Request{Words: []string{"PING"}})
+		return err == nil && !strings.HasPrefix(a.ServerError, "LOADING")
 	}, time.Minute, 20*time.Millisecond)
 	return kill
 }
 
 // standaloneRedis is the known description without its sentinels.
 func standaloneRedis(t *testing.T) cluster.System {
-	text, err := Source("redis-sentinel")
+	text, err := known.Source("redis-sentinel")
 	require.NoError(t, err)
-	d, err := Read(text, "redis-sentinel.yaml", "/", nil)
+	d, err := description.Read(text, "redis-sentinel.yaml", "/", nil)
 	require.NoError(t, err)
-	d.Ready, d.Leader, d.Clients.Of = d.Ready[:1], nil, Word{}
+	d.Ready, d.Leader, d.Clients.Of = d.Ready[:1], nil, description.Scalar{}
 	return New(d, Options{})
 }
 
@@ -103,11 +106,11 @@ func TestOperationsInRedisProtocolAgainstARealServer(t *testing.T) {
 	require.ErrorContains(t, err, "WRONGTYPE")
 	require.Equal(t, history.Unknown, cluster.OutcomeOf(err), "an error that no rule names")
 
-	l := &redisConn{address: at.Ports["redis"]}
-	defer l.close()
-	a, err := l.send(t.Context(), request{words: []string{"REPLICAOF", "127.0.0.1", "1"}})
+	l := protocol.NewConn("redis", protocol.Config{Address: at.Ports["redis"]})
+	defer l.Close()
+	a, err := l.Send(t.Context(), protocol.Request{Words: []string{"REPLICAOF", "127.0.0.1", "1"}})
 	require.NoError(t, err)
-	require.Equal(t, "OK", a.text)
+	require.Equal(t, "OK", a.Text)
 	_, err = invoke(t, sys, at, history.OnRegister, history.Input{F: history.Read, Key: "k"})
 	require.ErrorIs(t, err, cluster.ErrNoEffect, "a replica refuses")
 }
@@ -115,9 +118,11 @@ func TestOperationsInRedisProtocolAgainstARealServer(t *testing.T) {
 func TestRedisReconnectsAfterRestart(t *testing.T) {
 	address := testport.Reserve(t)
 	kill := startRedis(t, address)
-	l := &redisConn{address: address}
-	defer l.close()
-	ping := func() (response, error) { return l.send(t.Context(), request{words: []string{"PING"}}) }
+	l := protocol.NewConn("redis", protocol.Config{Address: address})
+	defer l.Close()
+	ping := func() (protocol.Response, error) {
+		return l.Send(t.Context(), protocol.Request{Words: []string{"PING"}})
+	}
 	_, err := ping()
 	require.NoError(t, err)
 	kill()
@@ -129,7 +134,7 @@ func TestRedisReconnectsAfterRestart(t *testing.T) {
 	startRedis(t, address)
 	a, err := ping()
 	require.NoError(t, err)
-	require.Equal(t, "PONG", a.text)
+	require.Equal(t, "PONG", a.Text)
 }
 
 func TestRedisPassword(t *testing.T) {
@@ -138,14 +143,14 @@ func TestRedisPassword(t *testing.T) {
 	for _, row := range []struct{ user, password, want string }{
 		{"", "open sesame", "PONG"}, {"default", "open sesame", "PONG"}, {"", "", "NOAUTH Authentication required."},
 	} {
-		l := &redisConn{address: address, user: row.user, password: row.password}
-		a, err := l.send(t.Context(), request{words: []string{"PING"}})
+		l := protocol.NewConn("redis", protocol.Config{Address: address, Login: protocol.Credentials{User: row.user, Password: row.password}})
+		a, err := l.Send(t.Context(), protocol.Request{Words: []string{"PING"}})
 		require.NoError(t, err)
-		require.Equal(t, row.want, a.text)
-		l.close()
+		require.Equal(t, row.want, a.Text)
+		l.Close()
 	}
-	l := &redisConn{address: address, password: "wrong"}
-	_, err := l.send(t.Context(), request{words: []string{"PING"}})
+	l := protocol.NewConn("redis", protocol.Config{Address: address, Login: protocol.Credentials{Password: "wrong"}})
+	_, err := l.Send(t.Context(), protocol.Request{Words: []string{"PING"}})
 	require.ErrorIs(t, err, cluster.ErrNoEffect)
 	require.ErrorContains(t, err, "WRONGPASS")
 }
@@ -185,20 +190,20 @@ objects:
 
 func TestRESP3(t *testing.T) {
 	at := redisServer(t)
-	l := &redisConn{address: at.Ports["redis"]}
-	defer l.close()
-	ask := func(words ...string) response {
-		a, err := l.send(t.Context(), request{words: words})
+	l := protocol.NewConn("redis", protocol.Config{Address: at.Ports["redis"]})
+	defer l.Close()
+	ask := func(words ...string) protocol.Response {
+		a, err := l.Send(t.Context(), protocol.Request{Words: words})
 		require.NoError(t, err)
-		require.Empty(t, a.serverError)
+		require.Empty(t, a.ServerError)
 		return a
 	}
-	proto, _ := lookupPath(ask("HELLO", "3").doc, "proto")
-	require.Equal(t, "3", formatValue(proto))
+	proto, _ := protocol.LookupPath(ask("HELLO", "3").Doc, "proto")
+	require.Equal(t, "3", protocol.FormatValue(proto))
 	ask("HSET", "h", "a", "1", "b", "2")
-	require.Equal(t, map[string]any{"a": rawText("1"), "b": rawText("2")}, ask("HGETALL", "h").doc)
+	require.Equal(t, map[string]any{"a": protocol.RawText("1"), "b": protocol.RawText("2")}, ask("HGETALL", "h").Doc)
 	ask("SADD", "s", "5")
-	require.Equal(t, []any{rawText("5")}, ask("SMEMBERS", "s").doc)
-	require.Equal(t, "(nil)", ask("GET", "nothing").text)
-	require.Equal(t, true, ask("EVAL", "redis.setresp(3) return true", "0").doc)
+	require.Equal(t, []any{protocol.RawText("5")}, ask("SMEMBERS", "s").Doc)
+	require.Equal(t, "(nil)", ask("GET", "nothing").Text)
+	require.Equal(t, true, ask("EVAL", "redis.setresp(3) return true", "0").Doc)
 }

@@ -12,32 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
-	"senkei/internal/dev/golden"
 )
 
-const tieredDescription = `system: tiered
-promise: {consistency: linearizable}
-roles:
-  meta: {like: etcd, vars: {port: 4001}, form: [], quorum: true}
-  s3:
-    count: 2
-    ports: {api: 80}
-    processes:
-      gateway:
-        binary: /bin/true
-        args: ['{{join "," (.Addrs "client" "meta")}}', '{{.Number}} of {{.Nodes}}', '{{.NodesOf "meta"}}']
-    ready: [{http: GET /health}]
-form: [{http: PUT /bucket}]
-leader: {claims: {http: GET /primary}}
-clients: {role: s3, of: leader}
-objects:
-  register:
-    write: {http: "PUT /{{.Key}}?copies={{.Size}}", answers: [{status: 200, is: ok}]}
-`
-
 func TestRolesHaveTheirOwnNodesPortsAndProcesses(t *testing.T) {
-	d := read(t, tieredDescription)
+	d := read(t, declaredtest.TieredDescription)
 	sys := New(d, Options{Processes: true})
 	roles := cluster.DeclaredRoles(sys)
 	require.Equal(t, cluster.Roles{
@@ -66,12 +46,12 @@ func TestRolesHaveTheirOwnNodesPortsAndProcesses(t *testing.T) {
 }
 
 func TestStoreWithoutQuorumSaysSo(t *testing.T) {
-	require.Nil(t, cluster.DeclaredRoles(New(read(t, tinyDescription), Options{})))
+	require.Nil(t, cluster.DeclaredRoles(New(read(t, declaredtest.TinyDescription), Options{})))
 	require.Equal(t, cluster.Roles{{Clients: true}},
-		cluster.DeclaredRoles(New(read(t, tinyDescription+"quorum: false\n"), Options{})))
+		cluster.DeclaredRoles(New(read(t, declaredtest.TinyDescription+"quorum: false\n"), Options{})))
 }
 
-// primaryBackup is the role s3 of tieredDescription. Only its primary accepts requests.
+// primaryBackup is the role s3 of TieredDescription. Only its primary accepts requests.
 type primaryBackup struct {
 	nodes []cluster.Node
 
@@ -106,7 +86,7 @@ func (b *primaryBackup) setPrimary(n history.NodeID, is bool) {
 
 func TestFormAndClientsFindTheLeaderByClaims(t *testing.T) {
 	store := newPrimaryBackup(t, "s3-2")
-	sys := New(read(t, tieredDescription), Options{}).(leaderSystem)
+	sys := New(read(t, declaredtest.TieredDescription), Options{}).(leaderSystem)
 	require.NoError(t, sys.Form(t.Context(), store.nodes))
 	client := sys.Open(store.nodes[0], history.OnRegister)
 	defer client.Close()
@@ -120,7 +100,7 @@ func TestFormAndClientsFindTheLeaderByClaims(t *testing.T) {
 
 func TestALeaderKeepsItsOwnClientsWhileItIsSilent(t *testing.T) {
 	store := newPrimaryBackup(t, "s3-1")
-	sys := New(read(t, tieredDescription), Options{}).(leaderSystem)
+	sys := New(read(t, declaredtest.TieredDescription), Options{}).(leaderSystem)
 	require.NoError(t, sys.Form(t.Context(), store.nodes))
 	// write returns the node that a new client of s3-1 asks.
 	write := func(ctx context.Context) history.NodeID {
@@ -148,7 +128,7 @@ func TestALeaderKeepsItsOwnClientsWhileItIsSilent(t *testing.T) {
 
 func TestStatusByClaimsFollowsAFailover(t *testing.T) {
 	store := newPrimaryBackup(t, "s3-2")
-	sys := New(read(t, tieredDescription), Options{}).(leaderSystem)
+	sys := New(read(t, declaredtest.TieredDescription), Options{}).(leaderSystem)
 	leaders := func() (named []history.NodeID) {
 		for range 2 { // a follower knows the leader's claim from the round before
 			named = nil
@@ -173,7 +153,7 @@ func TestStatusByClaimsFollowsAFailover(t *testing.T) {
 func TestFailingFormIsReportedWithLineAndCause(t *testing.T) {
 	store := newPrimaryBackup(t, "s3-2")
 	var told []string
-	d := read(t, strings.Replace(tieredDescription, "PUT /bucket", "PUT /bucket, on: first", 1))
+	d := read(t, strings.Replace(declaredtest.TieredDescription, "PUT /bucket", "PUT /bucket, on: first", 1))
 	sys := New(d, Options{Waits: func(text string) { told = append(told, text) }}).(leaderSystem)
 	sys.readiness.delay = 0
 	for range 2 {
@@ -183,38 +163,9 @@ func TestFailingFormIsReportedWithLineAndCause(t *testing.T) {
 	require.Contains(t, told[0], "form in line 13 of the description of tiered: s3-1: it answered 503 read-only")
 }
 
-func TestMistakesWithRolesAreExplained(t *testing.T) {
-	var message golden.Sentences
-	for _, row := range []struct{ from, to string }{
-		{"role: s3, ", ""},
-		{"role: s3", "role: s4"},
-		{"leader: {", "leader: {role: meta, "},
-		{"leader: {", "leader: {http: GET /, "},
-		{"roles:", "nodes: 3\nroles:"},
-		{"count: 2", "count: 20"},
-		{"like: etcd, ", ""},
-		{"{port: 4001}", "{prot: 4001}"},
-		{"quorum: true", "quorum: yes"},
-		{"    ports: {api: 80}\n", ""},
-		{"  s3:", "  S 3:"},
-		{`"client" "meta"`, `"api" "meta"`},
-		{`.NodesOf "meta"`, `.NodesOf "etcd"`},
-		{"GET /health", "GET /health, port: peer"},
-		{"form: []", "form: [{http: GET /, on: leader}]"},
-		{"http: GET /health", "program: ready"},
-		{`http: "PUT /{{.Key}}?copies={{.Size}}"`, "command: [put]"},
-	} {
-		text := strings.Replace(tieredDescription, row.from, row.to, 1)
-		require.NotEqual(t, tieredDescription, text, row.from)
-		_, err := Read([]byte(text), "tiered.yaml", "/", nil)
-		message.Add(fmt.Sprintf("%q for %q", row.to, row.from), err)
-	}
-	message.Equal(t, "roles")
-}
-
 func TestASecondLeaderIsAskedWhileTheFirstStillServes(t *testing.T) {
 	store := newPrimaryBackup(t, "s3-1")
-	sys := New(read(t, tieredDescription), Options{}).(leaderSystem)
+	sys := New(read(t, declaredtest.TieredDescription), Options{}).(leaderSystem)
 	require.NoError(t, sys.Form(t.Context(), store.nodes))
 	client := sys.Open(store.nodes[1], history.OnRegister)
 	defer client.Close()

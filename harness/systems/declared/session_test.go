@@ -9,10 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 )
 
-const numberedRequests = txnDescriptionHeader + notLeaderRule + `objects:
+const numberedRequests = declaredtest.TxnDescriptionHeader + notLeaderRule + `objects:
   register:
     read: {http: GET /read, answers: [{status: 200, is: absent}]}
     write: {http: "PUT /{{.Node}}/{{.Key}}/{{.Client}}/{{.Serial}}", body: "{{.Serial}}", answers: [{status: 200, is: ok}]}

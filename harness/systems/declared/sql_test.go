@@ -21,6 +21,9 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
+	"senkei/harness/systems/declared/known"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testport"
@@ -31,9 +34,9 @@ func postgresServer(t *testing.T) (cluster.System, cluster.Node) {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) == 0 {
 		t.Skip("PostgreSQL is not here: apt-get install postgresql")
 	}
-	text, err := Source("postgresql")
+	text, err := known.Source("postgresql")
 	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/", nil)
+	d, err := description.Read(text, "postgresql.yaml", "/", nil)
 	require.NoError(t, err)
 	sys := New(d, Options{Processes: true})
 	at := cluster.Node{ID: "n1", Ports: cluster.Ports{"sql": testport.Reserve(t)}}
@@ -123,12 +126,12 @@ func TestOperationsInSQLAgainstARealServer(t *testing.T) {
 
 func TestDeclinedStepRollsBack(t *testing.T) {
 	sys, at := postgresServer(t)
-	text, err := Source("postgresql")
+	text, err := known.Source("postgresql")
 	require.NoError(t, err)
 	declines := strings.Replace(string(text), `          answers: [{where: {affected: "1"}, is: ok}]`+"\n",
 		`          answers: [{where: {affected: "9"}, is: ok}, {where: {affected: "1"}, is: fail}]`+"\n", 1)
 	require.NotEqual(t, string(text), declines)
-	d, err := Read([]byte(declines), "declines.yaml", "/", nil)
+	d, err := description.Read([]byte(declines), "declines.yaml", "/", nil)
 	require.NoError(t, err)
 	_, err = invoke(t, New(d, Options{}), at, history.OnList, history.Input{F: history.Append, Key: "k", Value: "1"})
 	require.ErrorIs(t, err, cluster.ErrNoEffect)
@@ -137,63 +140,41 @@ func TestDeclinedStepRollsBack(t *testing.T) {
 	require.Equal(t, history.List(), out.Value)
 }
 
-func TestPGVariablesAreIgnored(t *testing.T) {
-	blank := blankPostgres
-	defer func() { blankPostgres = blank }()
-	blankPostgres = sync.OnceValues(makeBlankPostgres)
-	for name, value := range map[string]string{
-		"PGSERVICE": "production", "PGOPTIONS": "-c synchronous_commit=off", "PGHOST": "db.example.com",
-		"PGSSLMODE":            "verify-full",
-		"PGTARGETSESSIONATTRS": "standby", "PGAPPNAME": "mine", "PGTZ": "Asia/Tokyo",
-	} {
-		t.Setenv(name, value)
-	}
-	l := newSQLConn("postgres", "127.0.0.1:1", credentials{"u", "", "d"})
-	defer l.close()
-	require.NoError(t, l.err)
-	c, err := blankPostgres()
-	require.NoError(t, err)
-	require.Empty(t, c.RuntimeParams)
-	require.Nil(t, c.ValidateConnect)
-	require.Nil(t, c.TLSConfig)
-	require.Equal(t, "production", os.Getenv("PGSERVICE"), "they are still there for others")
-}
-
 func TestSQLTxnUsesRequestedIsolation(t *testing.T) {
 	sys, at := postgresServer(t)
 	checkStepwiseTxns(t, sys, at)
-	text, err := Source("postgresql")
+	text, err := known.Source("postgresql")
 	require.NoError(t, err)
 	for _, level := range []string{"serializable", "repeatable-read", "read-committed"} {
 		asks := strings.ReplaceAll(string(text),
 			"SELECT CASE WHEN v LIKE ',%' THEN '[' || substr(v, 2) || ']' ELSE v END FROM kv WHERE k = $1",
 			`SELECT to_json(replace(current_setting('transaction_isolation'), ' ', '-'))::text WHERE $1 = $1`)
 		require.NotEqual(t, string(text), asks)
-		d, err := Read([]byte(asks), "asks.yaml", "/", nil)
+		d, err := description.Read([]byte(asks), "asks.yaml", "/", nil)
 		require.NoError(t, err)
 		require.Equal(t, history.Value(`[["r","a","`+level+`"]]`),
-			runTxnStep(t, New(d, Options{Isolation: level}), at, transaction(readOf("a"))))
+			runTxn(t, New(d, Options{Isolation: level}), at, txnOf(txnRead("a"))))
 	}
 	refuses := strings.ReplaceAll(string(text), `args: ["{{.Key}}", ",{{.Value}}"]`, `args: ["{{.Key}}"]`)
-	d, err := Read([]byte(refuses), "refuses.yaml", "/", nil)
+	d, err := description.Read([]byte(refuses), "refuses.yaml", "/", nil)
 	require.NoError(t, err)
-	_, err = invoke(t, New(d, Options{}), at, history.OnStore, transaction(writeTo("a", "5"), appendTo("b", "5")).Input)
+	_, err = invoke(t, New(d, Options{}), at, history.OnStore, txnOf(txnWrite("a", "5"), txnAppend("b", "5")))
 	require.ErrorIs(t, err, cluster.ErrNoEffect, "a statement failed before the COMMIT")
-	require.Equal(t, history.Value(`[["r","a",1]]`), runTxnStep(t, sys, at, transaction(readOf("a"))))
+	require.Equal(t, history.Value(`[["r","a",1]]`), runTxn(t, sys, at, txnOf(txnRead("a"))))
 }
 
 func TestFailedCommitUsesRulesOfLastWrite(t *testing.T) {
 	_, at := postgresServer(t)
-	l := newSQLConn("postgres", at.Ports["sql"], credentials{user: "senkei", database: "postgres"})
-	defer l.close()
+	l := protocol.NewConn("postgres", protocol.Config{Address: at.Ports["sql"], Login: protocol.Credentials{User: "senkei", Database: "postgres"}})
+	defer l.Close()
 	// Make every COMMIT of a write report statement_completion_unknown.
 	for _, statement := range []string{
 		`CREATE FUNCTION doubt() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE SQLSTATE ''40003''; END'`,
 		`CREATE CONSTRAINT TRIGGER doubt AFTER INSERT ON kv INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION doubt()`,
 	} {
-		a, err := l.send(t.Context(), request{statement: statement})
+		a, err := l.Send(t.Context(), protocol.Request{Statement: statement})
 		require.NoError(t, err)
-		require.Empty(t, a.serverError)
+		require.Empty(t, a.ServerError)
 	}
 	// A read has no effect, so it may count any error as a failure.
 	d := read(t, `system: doubtful
@@ -207,18 +188,18 @@ objects:
     write: {postgres: "INSERT INTO kv VALUES ('a', '1')", answers: [{is: ok}]}
     append: {postgres: "INSERT INTO kv VALUES ('b', '1')", answers: [{is: ok}, {error: "^40003 ", is: fail}]}
 `)
-	require.Empty(t, d.unsoundFailRules())
+	require.Empty(t, d.UnsoundFailRules())
 	for _, row := range []struct {
 		name string
-		txn  scriptStep
+		txn  history.Input
 		want history.Outcome
 	}{
-		{"a read comes first", transaction(readOf("a"), writeTo("a", "1")), history.Unknown},
-		{"a read comes last", transaction(writeTo("a", "1"), readOf("a")), history.Unknown},
-		{"the last write has a rule", transaction(writeTo("a", "1"), appendTo("b", "1"), readOf("a")), history.Failed},
+		{"a read comes first", txnOf(txnRead("a"), txnWrite("a", "1")), history.Unknown},
+		{"a read comes last", txnOf(txnWrite("a", "1"), txnRead("a")), history.Unknown},
+		{"the last write has a rule", txnOf(txnWrite("a", "1"), txnAppend("b", "1"), txnRead("a")), history.Failed},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			_, err := invoke(t, New(d, Options{}), at, history.OnStore, row.txn.Input)
+			_, err := invoke(t, New(d, Options{}), at, history.OnStore, row.txn)
 			require.ErrorContains(t, err, "40003")
 			require.Equal(t, row.want, cluster.OutcomeOf(err))
 		})
@@ -237,8 +218,8 @@ func runConcurrentTxns(ctx context.Context, sys cluster.System, at cluster.Node,
 			defer c.Close()
 			for n := range each {
 				pair := []string{prefix + "x" + strconv.Itoa(n/onPair), prefix + "y" + strconv.Itoa(n/onPair)}
-				in := transaction(readOf(pair[0]), readOf(pair[1]),
-					writeTo(pair[int(p)%2], history.Int(int64(int(p)*each+n)))).Input
+				in := txnOf(txnRead(pair[0]), txnRead(pair[1]),
+					txnWrite(pair[int(p)%2], history.Int(int64(int(p)*each+n))))
 				clock.Lock()
 				b.Invoke(p, at.ID, in, 0)
 				clock.Unlock()
@@ -259,9 +240,9 @@ func runConcurrentTxns(ctx context.Context, sys cluster.System, at cluster.Node,
 func TestPostgresGivesExactlyPromisedIsolation(t *testing.T) {
 	testlevel.Slow(t, testlevel.Store)
 	_, at := postgresServer(t)
-	text, err := Source("postgresql")
+	text, err := known.Source("postgresql")
 	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/", nil)
+	d, err := description.Read(text, "postgresql.yaml", "/", nil)
 	require.NoError(t, err)
 	for asked, exceeds := range map[string]isolation.Level{
 		"read-committed": isolation.SnapshotIsolation, "repeatable-read": isolation.Serializable, "serializable": "",

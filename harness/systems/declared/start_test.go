@@ -8,26 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 )
-
-// describeNodes returns a description with the given ports, and arguments for its one process.
-func describeNodes(ports, args string) string {
-	return "system: s\npromise: {consistency: linearizable}\n" + readOnlyRegister +
-		"ports: " + ports + "\nprocesses: {server: {binary: /bin/true, args: ['" + args + "']}}\n"
-}
-
-// describeRoles returns a description with one role for each line such as "node: count: 2,". The last serves clients.
-func describeRoles(lines ...string) string {
-	text := "system: s\npromise: {consistency: linearizable}\n" + readOnlyRegister + "roles:\n"
-	var name, fields string
-	for _, line := range lines {
-		name, fields, _ = strings.Cut(line, ":")
-		text += "  " + name + ": {" + fields + " ports: {client: 0}, ready: [{tcp: client}], " +
-			"processes: {p: {binary: /bin/true, args: ['{{.NumberOf .ID}}']}}}\n"
-	}
-	return text + "clients: {role: " + name + "}\n"
-}
 
 // endpointOf returns the endpoint of node id. Behind proxies, port j of node i listens on 2000+10i+j, and is reached at
 // 3000+10i+j. Otherwise it is port 7000+j of the host 10.0.0.i. Both i and j count from 1.
@@ -69,7 +53,7 @@ func TestANodeThatIsNotToldWhereToListenGetsItsRealAddressAsItsOwnEntry(t *testi
 		{"{peer: 0, web: peer+1}", list + ` {{.Listen "web"}}`, "[lo:3011 lo:3021] lo:2022", nil},
 		{"{peer: 0}", `{{.Addr "peer" "n1"}}`, "lo:3011", nil},
 	} {
-		s := New(read(t, describeNodes(c.ports, c.args)), Options{}).(*System)
+		s := New(read(t, declaredtest.DescribeNodes(c.ports, c.args)), Options{}).(*System)
 		e := endpointOf(s, "n2", true)
 		l := s.Launch(e)
 		require.Equal(t, []string{c.want}, l.Processes[0].Args, c.args)
@@ -82,7 +66,7 @@ func TestANodeThatIsNotToldWhereToListenGetsItsRealAddressAsItsOwnEntry(t *testi
 }
 
 func TestWithoutProxiesANodesOwnEntryStays(t *testing.T) {
-	sys := New(read(t, describeNodes("{peer: 0}", `{{.Addrs "peer"}}`)), Options{})
+	sys := New(read(t, declaredtest.DescribeNodes("{peer: 0}", `{{.Addrs "peer"}}`)), Options{})
 	l := sys.Launch(endpointOf(sys, "n2", false))
 	require.Equal(t, []string{"[10.0.0.1:7001 10.0.0.2:7001]"}, l.Processes[0].Args)
 	require.Empty(t, l.OwnEntries)
@@ -95,34 +79,12 @@ func TestAPortCanFollowFromAnother(t *testing.T) {
 			{Name: "a", Number: 80}, {Name: "b", Number: 79, Base: "a", Offset: -1}, {Name: "c", Number: 89, Base: "a", Offset: 9},
 		},
 	} {
-		require.Equal(t, want, New(read(t, describeNodes(ports, "")), Options{}).Ports())
-	}
-}
-
-func TestMistakesInPortsAndInTheOrderOfRolesAreRefused(t *testing.T) {
-	for text, want := range map[string]string{
-		describeNodes("{a: b+1}", ""):                     `unknown port "b"`,
-		describeNodes("{a: b+1, b: a+1}", ""):             "circle",
-		describeNodes("{a: 0, b: a+1, c: a+1}", ""):       "b and c are the same",
-		describeNodes("{a: 0, b: a+9000, c: a-9000}", ""): "apart",
-		describeNodes("{a: 65535, b: a+1}", ""):           "65536 is not a port number",
-		describeNodes("{a: -1}", ""):                      "-1 is not a port number",
-		describeNodes("{a: 0, b: a*2}", ""):               "such as peer+1",
-		describeNodes("{a: 0}", `{{.NumberOf "x"}}`):      `unknown node "x"`,
-
-		describeRoles("a: after: [b],"):                                     `unknown role "b"`,
-		describeRoles("a: after: [a],"):                                     "in-turn",
-		describeRoles("a: after: [b],", "b: after: [c],", "c: after: [b],"): "wait for each other",
-
-		strings.Replace(describeRoles("a:", "b: after: [a],"), "ready: [{tcp: client}],", "", 1): "when the role a is ready",
-	} {
-		_, err := Read([]byte(text), "s.yaml", ".", nil)
-		require.ErrorContains(t, err, want, text)
+		require.Equal(t, want, New(read(t, declaredtest.DescribeNodes(ports, "")), Options{}).Ports())
 	}
 }
 
 func TestARoleStartsAfterTheRolesThatItNeeds(t *testing.T) {
-	roles := describeRoles("c: count: 1, after: [a, b],", "b: count: 2, after: [a],", "a: count: 3,", "d: count: 1,")
+	roles := declaredtest.DescribeRoles("c: count: 1, after: [a, b],", "b: count: 2, after: [a],", "a: count: 3,", "d: count: 1,")
 	for start, want := range map[string]string{
 		"together": "[[a1 a2 a3 d1] [b1 b2] [c1]]",
 		"first":    "[[a1 d1] [a2 a3] [b1] [b2] [c1]]",
@@ -135,15 +97,15 @@ func TestARoleStartsAfterTheRolesThatItNeeds(t *testing.T) {
 }
 
 func TestNumberOfIsTheSameInArgumentsAndInForm(t *testing.T) {
-	sys := New(read(t, describeRoles("a: count: 2,", "b: count: 2,")), Options{})
+	sys := New(read(t, declaredtest.DescribeRoles("a: count: 2,", "b: count: 2,")), Options{})
 	e := endpointOf(sys, "b1", false)
 	require.Equal(t, []string{"3"}, sys.Launch(e).Processes[0].Args)
-	require.Equal(t, 3, asking{launch: e}.NumberOf("b1"))
+	require.Equal(t, 3, description.NewRequestData(cluster.Node{}, history.Input{}, nil, e).NumberOf("b1"))
 }
 
 func TestAnExitAtTheFirstStartNamesItsRemedy(t *testing.T) {
 	const inUse, foreign = ": bind: address already in use", ": bind: cannot assign requested address"
-	text := strings.Replace(describeNodes("{peer: 0}", `{{.Listen "peer"}}`), "binary: /bin/true", "package: .", 1)
+	text := strings.Replace(declaredtest.DescribeNodes("{peer: 0}", `{{.Listen "peer"}}`), "binary: /bin/true", "package: .", 1)
 	for _, c := range []struct {
 		hasProxies bool
 		log, want  string
@@ -166,7 +128,7 @@ func TestAnExitAtTheFirstStartNamesItsRemedy(t *testing.T) {
 
 func TestAnExitBeforeAnotherRoleIsReadyNamesTheFieldAfter(t *testing.T) {
 	advice := func(role string, isBossReady bool, log string) string {
-		s := New(read(t, describeRoles("boss: count: 1,", role)), Options{}).(*System)
+		s := New(read(t, declaredtest.DescribeRoles("boss: count: 1,", role)), Options{}).(*System)
 		s.Launch(endpointOf(s, "node1", false))
 		if isBossReady {
 			s.readiness.recordSuccess("boss1")
@@ -182,7 +144,7 @@ func TestAnExitBeforeAnotherRoleIsReadyNamesTheFieldAfter(t *testing.T) {
 
 func TestASilentPortOfWhichTheNodeIsNotToldMayFollowFromAnother(t *testing.T) {
 	failure := func(ports string) string {
-		sys := New(read(t, describeNodes(ports, `{{.Listen "peer"}}`)+"ready: [{tcp: client}]"), Options{})
+		sys := New(read(t, declaredtest.DescribeNodes(ports, `{{.Listen "peer"}}`)+"ready: [{tcp: client}]"), Options{})
 		sys.Launch(endpointOf(sys, "n1", true))
 		return sys.Ready(t.Context(), cluster.Node{ID: "n1", Ports: cluster.Ports{"client": "127.0.0.1:0"}}).Error()
 	}

@@ -6,11 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 )
 
 func casWithRules(rules, more string) (*Description, error) {
-	return Read(fmt.Appendf(nil, `system: kv
+	return description.Read(fmt.Appendf(nil, `system: kv
 promise: {consistency: linearizable}
 endpoints: 127.0.0.1:1
 objects:

@@ -1,16 +1,18 @@
 package declared
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
+	"senkei/harness/systems/declared/program"
 	"senkei/harness/verdict/assertions"
 	"senkei/history"
+	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"
 )
 
@@ -22,7 +24,7 @@ type System struct {
 	o Options
 
 	keyPrefix string // see key_prefix.go
-	clientIDs clientIDs
+	clientIDs description.ClientIDs
 
 	mu    sync.Mutex
 	nodes map[history.NodeID]cluster.Node // addresses as seen from the harness
@@ -41,14 +43,14 @@ type System struct {
 	succeeded  sync.Map // the operations that have succeeded; see classifyError
 	refusals   sync.Map // the latest response of each node that was no success; see ProposeNotLeader
 	claims     claimTable
-	incumbents sync.Map // the nodes that have been seen to lead, and not refused since; see target.go
-	proxied    proxiedPorts
-	probes     sync.Map // the *programProbe of each node
-	programs   programPool
+	incumbents sync.Map // the nodes that have been seen to lead, and not refused since; see route.go
+	proxied    protocol.ProxiedPorts
+	probes     sync.Map // the *program.Probe of each node
+	programs   *program.Pool
 	watches    watchPool
 	values     *valueMasker
 	registers  *registerTracker
-	stderr     stderrLog
+	stderr     *program.StderrLog
 	checks     assertions.Tally
 	readiness  readinessReporter
 
@@ -65,22 +67,22 @@ var (
 // New returns the system that d describes, for use in a single run. If d has a leader section, the
 // result implements cluster.LeaderView.
 func New(d *Description, o Options) cluster.System {
+	secrets, public := d.SecretValues()
 	s := &System{
-		d:        d,
-		o:        o,
-		nodes:    map[history.NodeID]cluster.Node{},
-		names:    map[string]history.NodeID{},
-		launched: map[history.NodeID]cluster.Endpoint{},
-		dataDirs: map[history.NodeID]string{},
-		programs: programPool{
-			starting: make(chan struct{}, maxConcurrentStarts),
-			nodes:    map[history.NodeID]*nodePrograms{},
-		},
-		watches:   watchPool{idle: map[uint64]*watchConn{}, clients: map[*client]bool{}},
-		values:    newValueMasker(d.secrets),
+		d:         d,
+		o:         o,
+		nodes:     map[history.NodeID]cluster.Node{},
+		names:     map[string]history.NodeID{},
+		launched:  map[history.NodeID]cluster.Endpoint{},
+		dataDirs:  map[history.NodeID]string{},
+		programs:  program.NewPool(),
+		watches:   watchPool{idle: map[uint64]*protocol.WatchConn{}, clients: map[*client]bool{}},
+		values:    newValueMasker(d.Secrets(), secrets, public),
 		registers: newRegisterTracker(d),
-		stderr:    stderrLog{path: o.Said, remaining: maxStderrBytes},
-		checks:    assertions.Tally{FailPattern: d.Logs.failPattern, IsAllowed: d.Logs.allows, Mask: d.redact, Logs: d.logChecks()},
+		stderr:    program.NewStderrLog(o.Said),
+		checks: assertions.Tally{
+			FailPattern: d.Logs.FailPattern, IsAllowed: d.Logs.Allows, Mask: d.Redact, Logs: d.LogChecks(),
+		},
 		readiness: readinessReporter{
 			report:   o.Waits,
 			delay:    slowStartDelay,
@@ -90,7 +92,7 @@ func New(d *Description, o Options) cluster.System {
 	}
 	if d.IsRunning() || o.OldData {
 		s.keyPrefix = newKeyPrefix()
-		s.clientIDs.skipUsedIDs()
+		s.clientIDs.SkipUsedIDs()
 	}
 	if d.IsRunning() {
 		s.size = d.Nodes
@@ -108,10 +110,10 @@ func New(d *Description, o Options) cluster.System {
 }
 
 // Name returns the name that the description gives.
-func (s *System) Name() string { return s.d.System.text }
+func (s *System) Name() string { return s.d.System.String() }
 
 // Ports returns the description's ports.
-func (s *System) Ports() []cluster.Port { return clusterPorts(s.d.Ports) }
+func (s *System) Ports() []cluster.Port { return description.ClusterPorts(s.d.Ports) }
 
 // Launch expands the description's process templates for the node at e.
 func (s *System) Launch(e cluster.Endpoint) cluster.Launch {
@@ -125,13 +127,9 @@ func (s *System) Launch(e cluster.Endpoint) cluster.Launch {
 			s.names[address] = id
 		}
 	}
-	l, err := s.d.forNode(e.ID).launch(e, s.o)
-	if err != nil {
-		// An error is possible here even though the description was validated, because validation executes
-		// the templates only with sample nodes. A template may name a node that this run lacks, or fail in a
-		// branch that the samples did not take.
-		err = s.d.redactError(formatWithPosition(err))
-		return cluster.Launch{Err: fmt.Errorf("the description of %s%w", s.Name(), err)}
+	l := s.d.Launch(e, s.o.LaunchOptions())
+	if l.Err != nil {
+		return l
 	}
 	for _, address := range l.OwnEntries { // the node may name itself by these
 		s.names[address] = e.ID
@@ -145,9 +143,9 @@ func (s *System) Ready(ctx context.Context, at cluster.Node) error {
 	s.mu.Lock()
 	s.nodes[at.ID] = at
 	s.mu.Unlock()
-	ready := s.d.forNode(at.ID).Ready
+	ready := s.d.ForNode(at.ID).Ready
 	for i := range ready {
-		if err := s.expectOK(ctx, at, &ready[i]); err != nil {
+		if err := s.ExpectOK(ctx, at, &ready[i]); err != nil {
 			return s.readiness.recordFailure(at.ID, s.describeCheck(at, &ready[i]), err)
 		}
 	}
@@ -170,43 +168,19 @@ func (s *System) Times() cluster.Times {
 // Functions returns the functions that the system supports on o.
 func (s *System) Functions(o history.Object) []history.Func { return s.d.Functions(o) }
 
-// Functions returns the kinds of operation, such as read and write, that the store supports on objects of type
-// o. If the client program has objects of that type, it gets all their operations, so only its own functions count.
-// Otherwise the result lists those whose requests the YAML file spells out.
-func (d *Description) Functions(o history.Object) []history.Func {
-	var all []history.Func
-	if d.usesProgramFor(o) {
-		words, _ := d.Program.Objects.get(string(o))
-		for _, f := range words {
-			all = append(all, history.Func(f.text))
-		}
-		return all
-	}
-
-	object, _ := d.Objects.get(string(o))
-	if _, whole := object.get(string(history.Txn)); o == history.OnStore && len(object) > 0 && !whole {
-		return append(all, history.Txn) // the object's functions are the steps of a transaction
-	}
-	for _, f := range object {
-		all = append(all, history.Func(f.Name.text))
-	}
-	return all
-}
-
-// usesProgramFor reports whether the client program performs the operations on objects of type o.
-func (d *Description) usesProgramFor(o history.Object) bool {
-	return d.Program != nil && slices.Contains(d.Program.Objects.names(), string(o))
-}
-
 // Open returns a client for objects of type o, such as registers or sets. If the description has an external
 // client program for that type, the client uses the program. Otherwise it sends the requests that the
 // description spells out.
 func (s *System) Open(at cluster.Node, o history.Object) cluster.Client {
-	if s.d.usesProgramFor(o) {
+	if s.d.UsesProgramFor(o) {
 		return s.wrap(openProgram(s, at, o), o)
 	}
-	c := &client{route: route{s: s, at: at}, object: o, conns: map[string]connection{}}
-	c.session.ids = &s.clientIDs
+	c := &client{
+		route:   route{s: s, at: at},
+		object:  o,
+		conns:   map[string]protocol.Conn{},
+		session: description.NewSession(&s.clientIDs),
+	}
 	s.watches.join(c)
 	return s.wrap(c, o)
 }
@@ -230,32 +204,34 @@ func withStarterOf(wrapped, wrapper cluster.Client) cluster.Client {
 	}{wrapper, starter}
 }
 
-// expectOK sends q once, and returns nil if q's rules classify the response as ok. If q has no rules, a
+// ExpectOK sends q once, and returns nil if q's rules classify the response as ok. If q has no rules, a
 // response is ok unless it is a server error or has an HTTP status of 300 or above.
-func (s *System) expectOK(ctx context.Context, at cluster.Node, q *Question) error {
+func (s *System) ExpectOK(ctx context.Context, at cluster.Node, q *description.RequestTemplate) error {
 	return s.expectOKWith(ctx, at, q, s.templateData(at, history.Input{}))
 }
 
-func (s *System) expectOKWith(ctx context.Context, at cluster.Node, q *Question, scope asking) error {
-	a, err := s.send(ctx, at, q, scope, false)
+func (s *System) expectOKWith(
+	ctx context.Context, at cluster.Node, q *description.RequestTemplate, scope description.RequestData,
+) error {
+	a, err := s.send(ctx, at, q, scope, sendOptions{})
 	if err != nil {
-		return s.d.storeError(err)
+		return s.d.StoreError(err)
 	}
 	return s.requireOK(q, a, scope)
 }
 
-// requireOK returns an error unless the response to q is ok; see [System.expectOK].
-func (s *System) requireOK(q *Question, a response, scope asking) error {
-	ok := len(q.Answers) == 0 && a.serverError == "" && a.status < 300
-	if i := slices.IndexFunc(q.Answers, func(r Rule) bool {
-		return r.matches(a, scope)
+// requireOK returns an error unless the response to q is ok; see [System.ExpectOK].
+func (s *System) requireOK(q *description.RequestTemplate, a protocol.Response, scope description.RequestData) error {
+	ok := len(q.Answers) == 0 && a.ServerError == "" && a.Status < 300
+	if i := slices.IndexFunc(q.Answers, func(r description.Rule) bool {
+		return r.Matches(a, scope)
 	}); i >= 0 {
-		ok = q.Answers[i].Is.text == "ok"
+		ok = q.Answers[i].Is.String() == "ok"
 	}
 	if ok {
 		return nil
 	}
-	return &refusalError{textfmt.Escape(s.d.redact(summarize(a)))}
+	return &refusalError{textfmt.Escape(s.d.Redact(protocol.Summarize(a)))}
 }
 
 // refusalError is the error for a node that did respond, but whose response did not count as a success.
@@ -264,65 +240,90 @@ type refusalError struct{ answer string }
 func (e *refusalError) Error() string { return "it answered " + e.answer }
 
 // poll sends q, a request that is repeated throughout the run.
-func (s *System) poll(ctx context.Context, at cluster.Node, q *Question) (response, error) {
-	return s.send(ctx, at, q, s.templateData(at, history.Input{}), s.o.KeepPollConnections)
+func (s *System) poll(ctx context.Context, at cluster.Node, q *description.RequestTemplate) (protocol.Response, error) {
+	return s.send(ctx, at, q, s.templateData(at, history.Input{}), sendOptions{keep: s.o.KeepPollConnections})
 }
 
 // pollKey identifies a kept connection.
 type pollKey struct {
 	node history.NodeID
-	q    *Question
+	q    *description.RequestTemplate
 }
 
-// send sends q over a new connection, and closes it. If keep is set, a connection that worked stays open instead, for
-// the next time that q is sent to this node.
-func (s *System) send(ctx context.Context, at cluster.Node, q *Question, scope asking, keep bool) (response, error) {
-	r, err := q.fill(scope)
+// sendOptions holds the exceptions for one call of [System.send].
+type sendOptions struct {
+	keep           bool   // a connection that worked stays open, for the next time that the request is sent to this node
+	user, password string // replace the clients' login, if user is set
+}
+
+// send sends q over a new connection, and closes it.
+func (s *System) send(
+	ctx context.Context, at cluster.Node, q *description.RequestTemplate, scope description.RequestData, o sendOptions,
+) (protocol.Response, error) {
+	r, err := q.Fill(scope)
 	if err != nil {
-		return response{}, err
+		return protocol.Response{}, err
 	}
-	d := s.d.forNode(at.ID)
-	switch r.protocol {
+	d := s.d.ForNode(at.ID)
+	switch r.Protocol {
 	case "command":
-		return d.askCommand(ctx, r.words)
+		return askCommand(ctx, d, r.Words)
 	case "program":
-		return s.askProgram(ctx, at, q.Program.text)
+		return s.askProgram(ctx, at, q.Program.String())
 	}
-	if r.protocol == "tcp" && at.Listens != nil {
-		if err := at.Listens(ctx, d.port(q)); err != nil {
-			return response{}, err
+	if r.Protocol == "tcp" && at.Listens != nil {
+		if err := at.Listens(ctx, d.Port(q)); err != nil {
+			return protocol.Response{}, err
 		}
-		return s.proxied.probe(ctx, at.Ports[d.port(q)])
+		return s.proxied.Probe(ctx, at.Ports[d.Port(q)])
 	}
 	key := pollKey{at.ID, q}
 	kept, _ := s.pollConnections.LoadAndDelete(key)
-	conn, ok := kept.(connection)
+	conn, ok := kept.(protocol.Conn)
 	if !ok {
-		conn = d.newConnectionAs(scope.login, r.protocol, d.port(q), at.Ports[d.port(q)])
+		config := d.ConnConfig(d.Port(q), at.Ports[d.Port(q)])
+		if o.user != "" {
+			config.Login.User, config.Login.Password = o.user, o.password
+		}
+		conn = protocol.NewConn(r.Protocol, config)
 	}
-	a, err := conn.send(ctx, r)
-	if !keep || err != nil {
-		conn.close()
+	a, err := conn.Send(ctx, r)
+	if !o.keep || err != nil {
+		conn.Close()
 	} else if other, loaded := s.pollConnections.Swap(key, conn); loaded {
-		other.(connection).close()
+		other.(protocol.Conn).Close()
 	}
 	return a, err
 }
 
 // templateData returns the template data for a request to the given node. The request counts as the first of a new
 // client.
-func (s *System) templateData(at cluster.Node, in history.Input) asking {
-	a := newAsking(at.ID, in)
-	a.Size, a.ports = s.size, at.Ports
-	a.session = &session{ids: &s.clientIDs}
+func (s *System) templateData(at cluster.Node, in history.Input) description.RequestData {
+	return s.requestData(at, in, description.NewSession(&s.clientIDs), cluster.Endpoint{})
+}
+
+// requestData is like [description.NewRequestData], and adds the number of nodes.
+func (s *System) requestData(
+	at cluster.Node, in history.Input, session *description.Session, launch cluster.Endpoint,
+) description.RequestData {
+	a := description.NewRequestData(at, in, session, launch)
+	a.Size = s.size
 	if len(s.d.Roles) > 0 {
-		a.Size = len(s.d.forNode(at.ID).members)
+		role, _ := s.d.Roles.Get(s.d.RoleOf(at.ID))
+		a.Size = role.Count
 	}
 	return a
 }
 
-// port returns the name of the port for the request q. It takes the first that is set: q's own port, the port
-// in the clients section, and the first port in the ports section.
-func (d *Description) port(q *Question) string {
-	return cmp.Or(q.TCP.text, q.Port.text, d.Clients.Port.text, d.Ports[0].Name.text)
-}
+// RunningNodes returns the nodes that the description's endpoints section lists.
+func (s *System) RunningNodes() []cluster.Node { return s.d.RunningNodes() }
+
+// Roles returns the store's groups of nodes, such as its database servers and its coordinators. They come from
+// the roles section of the store's YAML file.
+//
+// If there is no such section, all nodes are alike. The result is then nil, or a single unnamed group if that is
+// needed to report the nodes' names, or to say that the store needs no majority.
+func (s *System) Roles() cluster.Roles { return s.d.ClusterRoles() }
+
+// Secrets implements [redact.Source].
+func (s *System) Secrets() *redact.Redactor { return s.d.Secrets() }

@@ -10,21 +10,27 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/declaredtest"
 	"senkei/history"
 )
 
 var discardLog = log.New(io.Discard, "", 0)
 
+// generatedFiles returns the certificates that d generates for a sample node, n2. They suit both a server and a client.
+func generatedFiles(d *Description) map[string]string {
+	return d.Launch(cluster.Endpoint{}, description.LaunchOptions{}).Files
+}
+
 // startTLSServer serves with the certificates that d generates for a node, and requires a client certificate. It
 // returns the address.
 func startTLSServer(t *testing.T, d *Description, handler http.Handler) string {
-	files := New(d, Options{}).Launch(d.sampleEndpoint()).Files
+	files := generatedFiles(d)
 	pair, err := tls.X509KeyPair([]byte(files["tls/cert.pem"]), []byte(files["tls/key.pem"]))
 	require.NoError(t, err)
 	pool := x509.NewCertPool()
@@ -40,22 +46,16 @@ func startTLSServer(t *testing.T, d *Description, handler http.Handler) string {
 	return server.Listener.Addr().String()
 }
 
-// tinyWith returns tinyDescription with more fields under clients.
-func tinyWith(clients string) string {
-	return strings.Replace(tinyDescription, "clients:\n", "clients:\n  "+clients+"\n", 1)
-}
-
 func TestHTTPSVerifiesBothSides(t *testing.T) {
-	issuer := read(t, tinyWith("tls: {generate: true}"))
+	issuer := read(t, declaredtest.TinyWith("tls: {generate: true}"))
 	address := startTLSServer(t, issuer, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	certificate, key, err := issuer.tls.authority.Issue("tester")
-	require.NoError(t, err)
+	files := generatedFiles(issuer)
 	folder := t.TempDir()
-	for name, text := range map[string][]byte{
-		"ca.pem": issuer.tls.authority.PEM(), "cert.pem": certificate, "key.pem": key,
-		"other.pem": read(t, tinyWith("tls: {generate: true}")).tls.authority.PEM(),
+	for name, text := range map[string]string{
+		"ca.pem": files["tls/ca.pem"], "cert.pem": files["tls/cert.pem"], "key.pem": files["tls/key.pem"],
+		"other.pem": generatedFiles(read(t, declaredtest.TinyWith("tls: {generate: true}")))["tls/ca.pem"],
 	} {
-		require.NoError(t, os.WriteFile(filepath.Join(folder, name), text, 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	const identity = "cert: cert.pem, key: key.pem"
 	for _, row := range []struct {
@@ -74,8 +74,8 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 		{"enabled: false, ca: ca.pem, " + identity, "", history.Unknown},
 		{"ports: [peer], ca: ca.pem, " + identity, "", history.Unknown},
 	} {
-		text := tinyWith("tls: {"+row.tls+"}") + fmt.Sprintf("endpoints: %q\n", row.endpoints)
-		d, err := Read([]byte(text), "tiny.yaml", folder, nil)
+		text := declaredtest.TinyWith("tls: {"+row.tls+"}") + fmt.Sprintf("endpoints: %q\n", row.endpoints)
+		d, err := description.Read([]byte(text), "tiny.yaml", folder, nil)
 		require.NoError(t, err)
 		_, err = invoke(t, New(d, Options{}), clientAt(address), history.OnRegister,
 			history.Input{F: history.Write, Key: "k", Value: "1"})
@@ -91,27 +91,12 @@ func TestHTTPSVerifiesBothSides(t *testing.T) {
 	require.NoError(t, os.Chmod("key.pem", 0o644))
 	require.NoError(t, os.Chmod("cert.pem", 0o644))
 
-	d, err := Read([]byte(tinyDescription), "tiny.yaml", folder, nil)
+	d, err := description.Read([]byte(declaredtest.TinyDescription), "tiny.yaml", folder, nil)
 	require.NoError(t, err)
 	_, err = d.Beside("key.pem")
 	require.ErrorContains(t, err, "holds a private key")
 	_, err = d.Beside("cert.pem")
 	require.NoError(t, err)
-}
-
-func TestTLSMistakesAreRefused(t *testing.T) {
-	for text, want := range map[string]string{
-		tinyWith("tls: {ca: none.pem}"):                              "ca: open ",
-		tinyWith("tls: {verify: false, ca: a.pem}"):                  "either it or ca",
-		tinyWith("tls: {cert: a.pem}"):                               "add key",
-		tinyWith("tls: {ports: [admin]}"):                            `unknown port "admin"`,
-		tinyWith("tls: {generate: true, ca: a.pem}"):                 "leave out ca",
-		tinyWith("tls: {}") + "ready: [{redis: [PING]}]":             "only http and grpc can speak",
-		tinyWith("tls: {generate: true}") + "endpoints: 127.0.0.1:1": "only nodes that Senkei starts",
-	} {
-		_, err := Read([]byte(text), "tiny.yaml", "/folder", nil)
-		require.ErrorContains(t, err, want)
-	}
 }
 
 func TestRulesReadResponseHeaders(t *testing.T) {

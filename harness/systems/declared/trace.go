@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
 )
 
@@ -19,38 +21,36 @@ type Exchange struct {
 	Is      string // ok, absent, refused, fail, not-leader, info, gone, compacted or next
 	Why     string // why the outcome is info although the server responded
 
-	response   *response // nil if none arrived, and for a client program
-	unanswered bool
-	isGarbled  bool // what arrived was no response of the request's protocol
+	Response   *protocol.Response // nil if none arrived, and for a client program
+	Unanswered bool
+	IsGarbled  bool // what arrived was no response of the request's protocol
 }
 
 // noAnswerPrefix is the prefix of Exchange.Answer when the server did not respond.
 const noAnswerPrefix = "no answer: "
 
-// reasonNoRule is the reason given for an unknown outcome when the store did respond, but the user's YAML has
-// no rule for classifying that response. It is one of the values of Exchange.Why.
-const reasonNoRule = "no rule names the answer"
-
 var outcomeNames = map[history.Outcome]string{history.Unknown: "info", history.OK: "ok", history.Failed: "fail"}
 
 // traceAnswer traces a request r that got the response "a". rule is the rule
 // that matched the response, or nil. err is the error from classifying the response, if any.
-func (s *System) traceAnswer(at cluster.Node, in history.Input, r request, a response, rule *Rule, err error) {
+func (s *System) traceAnswer(
+	at cluster.Node, in history.Input, r protocol.Request, a protocol.Response, rule *description.Rule, err error,
+) {
 	if s.o.Trace == nil {
 		return
 	}
-	e := Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: summarize(a), Is: "info", response: new(a)}
+	e := Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: protocol.Summarize(a), Is: "info", Response: new(a)}
 	if rule != nil {
-		e.Rule, e.Is = rule.Is.where(), rule.Is.text
+		e.Rule, e.Is = rule.Is.Where(), rule.Is.String()
 	}
-	if why, ok := errors.AsType[*unclearError](err); ok {
-		e.Is, e.Why = "info", why.why
+	if why, ok := errors.AsType[*protocol.UnclearError](err); ok {
+		e.Is, e.Why = "info", why.Why
 	}
 	s.trace(e)
 }
 
 // unansweredExchange builds the Exchange for a request that failed with err.
-func unansweredExchange(at cluster.Node, in history.Input, r request, err error) Exchange {
+func unansweredExchange(at cluster.Node, in history.Input, r protocol.Request, err error) Exchange {
 	return Exchange{
 		Node:    at.ID,
 		Input:   in,
@@ -58,14 +58,14 @@ func unansweredExchange(at cluster.Node, in history.Input, r request, err error)
 		Answer:  noAnswerPrefix + err.Error(),
 		Is:      outcomeNames[cluster.OutcomeOf(err)],
 
-		unanswered: true,
-		isGarbled:  isProtocolError(err),
+		Unanswered: true,
+		IsGarbled:  protocol.IsProtocolError(err),
 	}
 }
 
 func (s *System) trace(e Exchange) {
 	if s.o.Trace != nil {
-		e.Request, e.Answer, e.Why = s.d.redact(e.Request), s.d.redact(e.Answer), s.d.redact(e.Why)
+		e.Request, e.Answer, e.Why = s.d.Redact(e.Request), s.d.Redact(e.Answer), s.d.Redact(e.Why)
 		s.o.Trace(e)
 	}
 }

@@ -5,15 +5,29 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/checker/isolation"
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/history"
-	"senkei/internal/dev/golden"
 )
 
-// runTxnStep runs the transaction of a script step and returns its result.
-func runTxnStep(t *testing.T, sys cluster.System, at cluster.Node, s scriptStep) history.Value {
-	out, err := invoke(t, sys, at, history.OnStore, s.Input)
+// txnOf returns the operation that runs the micro-operations as one transaction.
+func txnOf(ms ...history.Micro) history.Input {
+	return history.Input{F: history.Txn, Value: history.Transaction(ms...)}
+}
+
+func txnRead(key string) history.Micro { return history.Micro{F: history.Read, Key: key} }
+
+func txnWrite(key string, v history.Value) history.Micro {
+	return history.Micro{F: history.Write, Key: key, Value: v}
+}
+
+func txnAppend(key string, v history.Value) history.Micro {
+	return history.Micro{F: history.Append, Key: key, Value: v}
+}
+
+// runTxn runs a transaction and returns its result.
+func runTxn(t *testing.T, sys cluster.System, at cluster.Node, in history.Input) history.Value {
+	out, err := invoke(t, sys, at, history.OnStore, in)
 	require.NoError(t, err)
 	return out.Value
 }
@@ -23,11 +37,11 @@ func TestRedisTxnIsAtomic(t *testing.T) {
 	checkStepwiseTxns(t, sys, at)
 	_, err := invoke(t, sys, at, history.OnRegister, history.Input{F: history.Write, Key: "full", Value: "1"})
 	require.NoError(t, err)
-	l := &redisConn{address: at.Ports["redis"]}
-	defer l.close()
-	_, err = l.send(t.Context(), request{words: []string{"CONFIG", "SET", "min-replicas-to-write", "1"}})
+	l := protocol.NewConn("redis", protocol.Config{Address: at.Ports["redis"]})
+	defer l.Close()
+	_, err = l.Send(t.Context(), protocol.Request{Words: []string{"CONFIG", "SET", "min-replicas-to-write", "1"}})
 	require.NoError(t, err)
-	_, err = invoke(t, sys, at, history.OnStore, transaction(readOf("a"), writeTo("a", "9")).Input)
+	_, err = invoke(t, sys, at, history.OnStore, txnOf(txnRead("a"), txnWrite("a", "9")))
 	require.ErrorIs(t, err, cluster.ErrNoEffect)
 	require.ErrorContains(t, err, "NOREPLICAS")
 }
@@ -35,44 +49,9 @@ func TestRedisTxnIsAtomic(t *testing.T) {
 // checkStepwiseTxns runs transactions on an empty store and checks their results.
 func checkStepwiseTxns(t *testing.T, sys cluster.System, at cluster.Node) {
 	require.Equal(t, history.Value(`[["r","a",null],["w","a",1],["r","a",1],["append","b","x"],["append","b",2]]`),
-		runTxnStep(t, sys, at, transaction(readOf("a"), writeTo("a", "1"), readOf("a"), appendTo("b", `"x"`),
-			appendTo("b", "2"))))
+		runTxn(t, sys, at, txnOf(txnRead("a"), txnWrite("a", "1"), txnRead("a"), txnAppend("b", `"x"`),
+			txnAppend("b", "2"))))
 	require.Equal(t, history.Value(`[["r","b",["x",2]],["r","a",1]]`),
-		runTxnStep(t, sys, at, transaction(readOf("b"), readOf("a"))))
+		runTxn(t, sys, at, txnOf(txnRead("b"), txnRead("a"))))
 	require.Equal(t, []history.Func{history.Txn}, sys.Functions(history.OnStore))
-}
-
-func TestTxnResponseCarriesReads(t *testing.T) {
-	in := transaction(readOf("a"), writeTo("b", "1")).Input
-	for answer, fits := range map[history.Value]bool{
-		`[["r","a",7],["w","b",1]]`:    true,
-		`[["read","a",7],["w","b",1]]`: true,
-		`[["r","a",7]]`:                false,
-		`[["r","a",7],["w","b",2]]`:    false,
-		`[["r","c",7],["w","b",1]]`:    false,
-		`{"a":7}`:                      false,
-		history.Absent:                 false,
-	} {
-		v, err := parseTxnResult(in, answer)
-		if !fits {
-			require.Error(t, err, "%s", answer)
-			continue
-		}
-		require.NoError(t, err)
-		require.Equal(t, history.Value(`[["r","a",7],["w","b",1]]`), v)
-	}
-}
-
-func TestIsolationLevels(t *testing.T) {
-	text, err := Source("postgresql")
-	require.NoError(t, err)
-	d, err := Read(text, "postgresql.yaml", "/", nil)
-	require.NoError(t, err)
-	for name, want := range map[string]isolation.Level{"": isolation.Serializable, "read-committed": isolation.PL2} {
-		_, promised, err := d.Isolation(name)
-		require.NoError(t, err)
-		require.Equal(t, want, promised)
-	}
-	_, _, err = d.Isolation("chaos")
-	golden.Says(t, err)
 }

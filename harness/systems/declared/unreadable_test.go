@@ -52,12 +52,6 @@ func TestEachLineForAnUnreadableValueSettlesIt(t *testing.T) {
 	}
 }
 
-func TestAProposedPatternFitsAMessageWithOtherNumbers(t *testing.T) {
-	d := &Description{}
-	require.Equal(t, `'^retry in \d+ms$'`, d.quotedPattern("retry in 30ms", true))
-	require.Equal(t, `'^007$'`, d.quotedPattern("007", true))
-}
-
 func TestANullFieldIsNoCorruptValue(t *testing.T) {
 	sys := registerWithRules(t, "{status: 200, is: ok, value: v, as: any}", "{is: ok}")
 	out, err := invoke(t, sys, fixedServer(t, 200, `{"v": null}`, nil), history.OnRegister, readOfK)

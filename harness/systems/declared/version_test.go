@@ -7,11 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/systems/declared/description"
 )
 
 // etcdAt returns the known description of etcd, for a process of the given version.
 func etcdAt(t *testing.T, version string, set map[string]string) *System {
-	d, err := ReadKnown("etcd", set)
+	d, err := description.ReadKnown("etcd", set)
 	require.NoError(t, err)
 	return New(d, Options{Versions: map[string]string{"etcd": version}}).(leaderSystem).System
 }
@@ -83,26 +84,11 @@ func TestABorrowedProcessKeepsItsVersionAndItsVariables(t *testing.T) {
 	require.Empty(t, read(t, "like: etcd\nprocesses: {mine: {binary: sh}}").VersionArgs())
 }
 
-func TestMistakesAboutVersionsAreExplained(t *testing.T) {
-	for fields, want := range map[string]string{
-		`version: {since: {b: 1}}`:                 "b is no variable",
-		`version: {before: {b=1: 1}}`:              "b is no variable",
-		`version: {var: b}`:                        "b is no variable",
-		`version: {var: a}`:                        `the variable a is "new", which is not a version`,
-		`version: {since: {a: soon}}`:              `"soon" is not a version`,
-		`version: {}, args: ['{{.Since "soon"}}']`: `"soon" is not a version`,
-		`args: ['{{.Since "2"}}']`:                 "needs the field version",
-	} {
-		_, err := Read([]byte("like: etcd\nvars: {a: new}\nprocesses: {kv: {binary: sh, "+fields+"}}"), "kv.yaml", ".", nil)
-		require.ErrorContains(t, err, want, fields)
-	}
-}
-
 func TestAUsersVariableMayHaveTheNameOfOneThatEtcdGotLater(t *testing.T) {
 	for _, name := range []string{"version", "level", "progress_interval"} {
 		text := "like: etcd\nvars: {" + name + ": mine}\n"
 		d := read(t, text+"about: '{{.Vars."+name+"}}'")
-		require.Equal(t, "mine", d.About.text)
+		require.Equal(t, "mine", d.About.String())
 
 		s := New(d, Options{}).(leaderSystem).System
 		require.Equal(t, etcdAt(t, "", nil).Launch(cluster.Endpoint{}), s.Launch(cluster.Endpoint{}))

@@ -24,6 +24,10 @@ import (
 	"senkei/internal/base/textfmt"
 )
 
+// OutputVariable is the environment variable that tells the Antithesis SDK which file to write to, when the SDK
+// runs outside Antithesis.
+const OutputVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
+
 // assertion is one report that the SDK wrote. The SDK defines the JSON names and the values of Type. If the Hit field
 // is false, the report only announces that the assertion exists.
 type assertion struct {

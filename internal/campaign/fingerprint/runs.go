@@ -16,7 +16,8 @@ import (
 	"senkei/harness/cluster/compose/composefile"
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/docker"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/base/redact"
 	"senkei/internal/campaign"
@@ -100,7 +101,7 @@ func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
 			strings.Contains(string(text), ".Folder") {
 			inputs.AddTree(filepath.Dir(name), IsSource)
 		}
-	} else if text, err := declared.Source(name); err == nil {
+	} else if text, err := known.Source(name); err == nil {
 		inputs.AddText(string(text), os.DevNull) // a built-in description has no files beside it
 	}
 	if file := system.Description.ComposeFile(); file != "" {
@@ -132,7 +133,7 @@ func addSystem(ctx context.Context, inputs *Set, name string, images bool) {
 }
 
 // addPackage adds the sources of a Go package: the modules that it is built from, apart from those that go.sum pins.
-func addPackage(ctx context.Context, inputs *Set, p declared.Package) {
+func addPackage(ctx context.Context, inputs *Set, p description.Package) {
 	const format = "{{with .Module}}{{if or .Main .Replace}}{{.Dir}}{{else}}{{.Path}}@{{.Version}}{{end}}{{end}}"
 	tags := strings.Join(gocmd.Tags(ctx, p.Dir, p.Tags), ",")
 	if tags != "" {

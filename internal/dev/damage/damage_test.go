@@ -21,7 +21,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -55,7 +55,7 @@ var promises = map[string]harness.Test{
 // each promise also comes with store-wide revisions.
 func promisesFor(t *testing.T, w workloads.Workload) map[string]harness.Test {
 	all := map[string]harness.Test{}
-	for field := range reflect.TypeFor[declared.Promise]().Fields() {
+	for field := range reflect.TypeFor[description.Promise]().Fields() {
 		for i, word := range strings.Fields(field.Tag.Get("words")) {
 			test, ok := promises[word]
 			require.True(t, ok || i == 0, "the promise %s is no default, and has no test", word)

@@ -18,6 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -74,7 +75,7 @@ func (c *virtualCluster) overHTTP(t *testing.T, h http.Handler, text string, set
 	}))
 	t.Cleanup(server.Close)
 	text = strings.ReplaceAll(text, "$endpoint", server.Listener.Addr().String())
-	d, err := declared.Read([]byte(text), "store.yaml", "", set)
+	d, err := description.Read([]byte(text), "store.yaml", "", set)
 	require.NoError(t, err)
 	c.system = declared.New(d, declared.Options{})
 	var client cluster.Client

@@ -17,7 +17,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -202,7 +202,7 @@ func TestEveryPromiseHasAColumn(t *testing.T) {
 	for _, p := range promises {
 		names = append(names, p.name)
 	}
-	for field := range reflect.TypeFor[declared.Promise]().Fields() {
+	for field := range reflect.TypeFor[description.Promise]().Fields() {
 		require.Subset(t, names, strings.Fields(field.Tag.Get("words")))
 	}
 }

@@ -27,7 +27,7 @@ func (c *simulatedCluster) hostsForAddressCheck() []addrcheck.Host {
 		hosts = append(hosts, addrcheck.Host{
 			Name: string(id), IP: n.host.IP(), Ports: numberedPorts(n.ports), Usage: n.host.AddressUsage(),
 			SharesLocalhost: c.world.SharesLocalhost(),
-			HasExited:       len(n.crashes) > 0 || slices.ContainsFunc(n.programs, (*program).hasExited),
+			HasExited:       len(n.crashes) > 0 || slices.ContainsFunc(n.programs, (*nodeProgram).hasExited),
 		})
 	}
 
@@ -58,7 +58,7 @@ func (c *simulatedCluster) fixedPort(d *declared.Description) uint16 {
 }
 
 // hasExited reports whether the program has ended, although Senkei did not tell it to.
-func (p *program) hasExited() bool { return p.current != nil && !p.running() && !p.stopping }
+func (p *nodeProgram) hasExited() bool { return p.current != nil && !p.running() && !p.stopping }
 
 // numberedPorts returns the ports in the order of their numbers.
 func numberedPorts(addresses cluster.Ports) []addrcheck.Port {

@@ -8,14 +8,14 @@ import (
 	"io"
 	"path/filepath"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/program"
 	"senkei/internal/base/gostack"
 	"senkei/internal/gosim/world"
 )
 
 // startClientProgram starts a client program or a workload program in the simulated world; see
 // declared.Options.StartProgram.
-func (r *runtime) startClientProgram(c declared.ProgramCommand) (declared.ProgramProcess, error) {
+func (r *runtime) startClientProgram(c program.Command) (program.Process, error) {
 	r.programsStarted++
 	assertionFile := fmt.Sprint(world.AssertionFile, ".", r.programsStarted)
 	c.Env = append(c.Env, "ANTITHESIS_SDK_LOCAL_OUTPUT="+assertionFile)
@@ -28,7 +28,7 @@ func (r *runtime) startClientProgram(c declared.ProgramCommand) (declared.Progra
 	return clientProgram{p, filepath.Join(r.cluster.world.Client().Dir(), "..", assertionFile)}, nil // see abi.TempDirs
 }
 
-// clientProgram implements declared.ProgramProcess.
+// clientProgram implements program.Process.
 type clientProgram struct {
 	*world.ClientProgram
 	assertionFile string
@@ -56,10 +56,10 @@ func (p clientProgram) Kill() string {
 }
 
 // Silence judges by the program's use of the network, which a real machine would not show.
-func (p clientProgram) Silence() (cause declared.SilenceCause, place string) {
+func (p clientProgram) Silence() (cause program.SilenceCause, place string) {
 	traffic := p.Traffic()
 	if traffic.Asks {
-		return declared.StoreIsSilent, ""
+		return program.StoreIsSilent, ""
 	}
 
 	var main gostack.Goroutine
@@ -75,7 +75,7 @@ func (p clientProgram) Silence() (cause declared.SilenceCause, place string) {
 	// Other traffic may be a search for the leader, or an encrypted request, but also the heartbeat of a program that
 	// hangs. One that reads without having sent anything may be waiting for the server's greeting.
 	if traffic.Tries || main.WaitsForIO() {
-		return declared.CauseUnknown, place
+		return program.CauseUnknown, place
 	}
-	return declared.ProgramHangs, place
+	return program.Hangs, place
 }

@@ -85,7 +85,7 @@ func (c *simulatedCluster) each(verb string, ids []history.NodeID, do func(*node
 
 func (c *simulatedCluster) Kill(_ context.Context, ids ...history.NodeID) error {
 	return live.Each("kill", ids, c.nodes, func(n *node) error {
-		if err := n.whileRunning(func(*program) {}); err != nil {
+		if err := n.whileRunning(func(*nodeProgram) {}); err != nil {
 			return err
 		}
 		n.stop()
@@ -113,13 +113,13 @@ func (c *simulatedCluster) Terminate(ctx context.Context, ids ...history.NodeID)
 
 func (c *simulatedCluster) Pause(_ context.Context, ids ...history.NodeID) error {
 	return live.Each("pause", ids, c.nodes, func(n *node) error {
-		return n.whileRunning(func(p *program) { p.current.Pause() })
+		return n.whileRunning(func(p *nodeProgram) { p.current.Pause() })
 	})
 }
 
 func (c *simulatedCluster) Resume(_ context.Context, ids ...history.NodeID) error {
 	return live.Each("resume", ids, c.nodes, func(n *node) error {
-		return n.whileRunning(func(p *program) { p.current.Resume() })
+		return n.whileRunning(func(p *nodeProgram) { p.current.Resume() })
 	})
 }
 

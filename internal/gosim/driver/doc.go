@@ -8,5 +8,5 @@
 //
 // The driver only records the run. Judging needs a real clock, so it is left to the senkei command.
 //
-// A job may also ask for a trial of the store's description; see trial.go.
+// A job may also ask for a validation of the store's description; see validation.go.
 package main

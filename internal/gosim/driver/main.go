@@ -73,7 +73,7 @@ func main() {
 	}
 }
 
-// run carries out the job on the standard input, and records it in dir. A run reports to progress, and a trial to show.
+// run carries out the job on the standard input, and records it in dir. A run reports to progress, and a validation to show.
 func run(
 	ctx context.Context, dir harness.Dir, programs, scratch string, progress func(harness.Snapshot), show func(string),
 ) (job.Outcome, error) {
@@ -98,8 +98,8 @@ func run(
 		Runtime: harness.Virtual, NodeBinary: filepath.Join(programs, systems.Reference), NodeArgs: j.Test.NodeArgs,
 		Isolation: j.Test.Isolation, StartProgram: rt.startClientProgram, ClientLog: filepath.Join(string(dir), "clients.log"),
 	}
-	if j.Trial {
-		return runTrial(ctx, sys, options, rt, show)
+	if j.Validation {
+		return runValidation(ctx, sys, options, rt, show)
 	}
 
 	workload, err := usage.FindWorkload(j.Test.Workload)

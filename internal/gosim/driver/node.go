@@ -30,7 +30,7 @@ type node struct {
 	id         history.NodeID
 	host       *world.Host
 	ports      cluster.Ports
-	programs   []*program
+	programs   []*nodeProgram
 	awaitReady func(context.Context) error
 	secrets    *redact.Redactor
 
@@ -45,8 +45,8 @@ type node struct {
 	functionStalls      []functionStall // see cluster.Trapper
 }
 
-// program is one program of a node.
-type program struct {
+// nodeProgram is one program of a node.
+type nodeProgram struct {
 	cluster.Process
 	current  *world.Process // nil before the first start
 	stopping bool           // Senkei has told the current process to end
@@ -54,7 +54,7 @@ type program struct {
 	breakpoint *world.Breakpoint // nil unless the program is debugged
 }
 
-func (p *program) running() bool {
+func (p *nodeProgram) running() bool {
 	if p.current == nil {
 		return false
 	}
@@ -67,7 +67,7 @@ func (p *program) running() bool {
 }
 
 // exitStatus describes how the current process ended, as in "etcd exited: exit status 1".
-func (p *program) exitStatus(how string) string {
+func (p *nodeProgram) exitStatus(how string) string {
 	status := "exit status 0"
 	if p.current != nil && p.current.Err() != nil {
 		status = p.current.Err().Error()
@@ -113,7 +113,7 @@ func (n *node) startPrograms() error {
 }
 
 // watch waits until a process of p ends, and records it as a crash if nothing explains that.
-func (n *node) watch(p *program, process *world.Process) {
+func (n *node) watch(p *nodeProgram, process *world.Process) {
 	<-process.Done()
 	if p.current == process && !p.stopping && !n.mayExit {
 		clause, line := logline.QuoteFatal(n.lastLines)
@@ -147,8 +147,8 @@ func (n *node) lastLines(count int) string {
 }
 
 // whileRunning calls do for each program. It returns an error instead if one of them is not running.
-func (n *node) whileRunning(do func(*program)) error {
-	if slices.ContainsFunc(n.programs, func(p *program) bool { return !p.running() }) {
+func (n *node) whileRunning(do func(*nodeProgram)) error {
+	if slices.ContainsFunc(n.programs, func(p *nodeProgram) bool { return !p.running() }) {
 		return errors.New("not running")
 	}
 	for _, p := range n.programs {
@@ -159,7 +159,7 @@ func (n *node) whileRunning(do func(*program)) error {
 
 // stop kills the programs that still run, and waits until they are gone.
 func (n *node) stop() {
-	running := slices.DeleteFunc(slices.Clone(n.programs), func(p *program) bool { return !p.running() })
+	running := slices.DeleteFunc(slices.Clone(n.programs), func(p *nodeProgram) bool { return !p.running() })
 	for _, p := range running {
 		p.stopping = true
 		p.current.Kill()
@@ -171,7 +171,7 @@ func (n *node) stop() {
 
 // terminate sends each program its stop signal, and kills those that still run after live.StopGrace.
 func (n *node) terminate(ctx context.Context) error {
-	err := n.whileRunning(func(p *program) {
+	err := n.whileRunning(func(p *nodeProgram) {
 		p.stopping = true
 		p.current.Signal(unix.SignalNum(cmp.Or(p.StopSignal, "SIGTERM")))
 	})

@@ -155,7 +155,7 @@ func (c *simulatedCluster) prepare(n *node, launch cluster.Launch) error {
 		return err
 	}
 	for _, p := range launch.Processes {
-		n.programs = append(n.programs, &program{Process: p})
+		n.programs = append(n.programs, &nodeProgram{Process: p})
 	}
 	root, err := os.OpenRoot(n.host.Dir())
 	if err != nil {

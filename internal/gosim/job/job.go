@@ -35,10 +35,10 @@ type Job struct {
 	Debug *Debug `json:"debug,omitempty"`
 	// StacksAt, if positive, ends the run at this time on its clock, and asks for the stacks of all goroutines.
 	StacksAt time.Duration `json:"stacks_at,omitempty"`
-	// Trial asks for a trial of the store's description in place of a run. It has no Steps, and records nothing.
-	Trial bool `json:"trial,omitempty"`
-	// VerboseTrial makes the trial log every request and answer.
-	VerboseTrial bool `json:"verbose_trial,omitempty"`
+	// Validation asks for a validation of the store's description in place of a run. It has no Steps, and records nothing.
+	Validation bool `json:"trial,omitempty"`
+	// VerboseValidation makes the validation log every request and answer.
+	VerboseValidation bool `json:"verbose_trial,omitempty"`
 }
 
 // Step is a step of a schedule, with the two fields that the YAML of a scene's step lacks.
@@ -108,7 +108,7 @@ const StopFile = "stop"
 // Message is one line of the driver's output. Exactly one field is set.
 type Message struct {
 	Snapshot *harness.Snapshot `json:"snapshot,omitempty"`
-	Log      string            `json:"log,omitempty"`     // the next piece of a trial's log
+	Log      string            `json:"log,omitempty"`     // the next piece of a validation's log
 	Outcome  *Outcome          `json:"outcome,omitempty"` // the last message
 }
 
@@ -128,8 +128,8 @@ type Outcome struct {
 	Misaddressed bool `json:"misaddressed,omitempty"`
 	// FixedPort is a port on which a program listened without being told to by the description, or 0.
 	FixedPort uint16 `json:"fixed_port,omitempty"`
-	// Findings answers Job.Trial. It is nil if the trial did not come to its end.
-	Findings *systems.TrialFindings `json:"findings,omitempty"`
+	// Findings answers Job.Validation. It is nil if the validation did not come to its end.
+	Findings *systems.ValidationFindings `json:"findings,omitempty"`
 	// Trace answers Job.Probe.
 	Trace trace.Trace `json:"trace,omitzero"`
 	// Stacks answers Job.StacksAt. It is empty if the run ended before that time.

@@ -18,7 +18,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/gosim/coverage"
 	"senkei/internal/gosim/overlay"
@@ -127,7 +127,7 @@ func (b *Build) build(ctx context.Context, root string, sys systems.System, bug 
 			Dir: p.Dir, Package: p.Path, Tags: gocmd.Tags(ctx, p.Dir, p.Tags), Output: filepath.Join(b.programs(), p.Process),
 			Flags: flags,
 		}
-		if b.Coverage != nil && !declared.IsClientSide(p.Process) {
+		if b.Coverage != nil && !description.IsClientSide(p.Process) {
 			coverFlags, err := b.Coverage.BuildFlags(ctx, t.Dir, t.Package, t.Tags)
 			if err != nil {
 				return err
@@ -161,14 +161,14 @@ const driverPackage = "./internal/gosim/driver"
 
 // Packages returns all that [NewBuild] builds for sys: its own main packages, and then the driver. root is the root of
 // Senkei's source.
-func Packages(sys systems.System, root string) []declared.Package {
-	return append(packagesOf(sys, root), declared.Package{Process: "the simulation's driver", Dir: root, Path: driverPackage})
+func Packages(sys systems.System, root string) []description.Package {
+	return append(packagesOf(sys, root), description.Package{Process: "the simulation's driver", Dir: root, Path: driverPackage})
 }
 
 // packagesOf returns the main packages of sys. root is the root of Senkei's source.
-func packagesOf(sys systems.System, root string) []declared.Package {
+func packagesOf(sys systems.System, root string) []description.Package {
 	if sys.IsReference() {
-		return []declared.Package{{Process: systems.Reference, Dir: root, Path: "./cmd/senkei-node"}}
+		return []description.Package{{Process: systems.Reference, Dir: root, Path: "./cmd/senkei-node"}}
 	}
 	return sys.Description.Packages()
 }

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/gosim/overlay"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
@@ -26,7 +26,7 @@ const checksumSuffix = ".crc"
 
 // IsFirstBuild reports whether the user's cache lacks an earlier executable for some process of sys.
 func IsFirstBuild(sys systems.System) bool {
-	return slices.ContainsFunc(packagesOf(sys, ""), func(p declared.Package) bool {
+	return slices.ContainsFunc(packagesOf(sys, ""), func(p description.Package) bool {
 		_, err := os.Stat(cachePath(p.Process, p.Path))
 		return err != nil
 	})

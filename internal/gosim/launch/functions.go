@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/spelling"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/abi"
@@ -146,7 +146,7 @@ func readStoreFunctions(dir string) ([]string, error) {
 
 	var all []string
 	for _, p := range programs {
-		if declared.IsClientSide(p.Name()) {
+		if description.IsClientSide(p.Name()) {
 			continue
 		}
 		symbols, err := readFunctionNames(filepath.Join(dir, p.Name()))

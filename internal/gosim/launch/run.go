@@ -257,7 +257,7 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, observe f
 	// The harness watches the free space of TMPDIR, so that it does not blame a node for a full disk.
 	command.Env = append(command.Env, "TMPDIR="+filepath.Dir(b.runsDir.Path))
 	grace := stopGrace
-	if j.Trial { // it has nothing to write
+	if j.Validation { // it has nothing to write
 		grace = 0
 	}
 	var busiest string // may be read once the pipe is closed

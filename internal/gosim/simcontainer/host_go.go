@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/gosim/overlay"
@@ -50,7 +50,7 @@ func readGoSettings(ctx context.Context, dir string) (goSettings, error) {
 
 // downloadPackages puts the modules that p needs on Linux into the host's module cache. It returns the folders of p's
 // packages, except for those of the standard library.
-func downloadPackages(ctx context.Context, p declared.Package, arch string) (folders []string, _ error) {
+func downloadPackages(ctx context.Context, p description.Package, arch string) (folders []string, _ error) {
 	// A package without a folder could not be downloaded. The build in the container explains all other errors better.
 	const format = "{{if .Standard}}{{else if .Dir}}" + folderLabel + "{{.Dir}}\n{{else if .Error}}{{.Error}}\n{{end}}"
 	tags := "-tags=" + strings.Join(gocmd.Tags(ctx, p.Dir, p.Tags), ",")

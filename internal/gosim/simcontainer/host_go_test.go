@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 )
 
 func TestABuildReadsItsWorkspaceAndItsReplacements(t *testing.T) {
@@ -47,7 +47,7 @@ func TestAModuleThatTheHostCannotDownloadIsNamed(t *testing.T) {
 	}
 	write("go.mod", "module kv\ngo 1.26\n")
 	t.Setenv("GOPROXY", "off")
-	store := declared.Package{Process: "server", Dir: root, Path: "."}
+	store := description.Package{Process: "server", Dir: root, Path: "."}
 
 	write("main.go", "package main\nimport \"C\"\n")
 	_, err := downloadPackages(t.Context(), store, "arm64")
@@ -69,7 +69,7 @@ func TestSourcesBehindALinkAreMounted(t *testing.T) {
 	}
 	t.Chdir(filepath.Join(root, "kv"))
 
-	folders, err := downloadPackages(t.Context(), declared.Package{Dir: filepath.Join(root, "kv"), Path: "."}, "arm64")
+	folders, err := downloadPackages(t.Context(), description.Package{Dir: filepath.Join(root, "kv"), Path: "."}, "arm64")
 	require.NoError(t, err)
 	paths := hostPaths{read: append(linkedSources(folders, ""), ".")}
 	require.Equal(t, []string{"ro kv", "ro shared/main.go", "ro shared/wal"}, plan(t, root, paths))

@@ -18,7 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/testscope"
@@ -130,7 +130,7 @@ func (l *launcher) inspect(ctx context.Context) (err error) {
 }
 
 // packages returns all that the container builds, the store's first.
-func (l *launcher) packages() []declared.Package { return launch.Packages(l.System, l.source) }
+func (l *launcher) packages() []description.Package { return launch.Packages(l.System, l.source) }
 
 // createProbe creates an empty file with a new name. A daemon on another machine refuses to mount it. It might not
 // refuse the user's folders, and we would then test whatever store that machine has under the same path.

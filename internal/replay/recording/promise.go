@@ -3,7 +3,7 @@ package recording
 import (
 	"context"
 
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
 )
@@ -26,7 +26,7 @@ func (r *Recording) CheckPromise(ctx context.Context, sys systems.System) error 
 	was, is := recorded.Description.Promise, sys.Description.Promise
 	for _, field := range []struct {
 		name, strictest string
-		was, is         declared.Word
+		was, is         description.Scalar
 	}{
 		{"consistency", "linearizable", was.Consistency, is.Consistency},
 		{"reads", "fresh", was.Reads, is.Reads},

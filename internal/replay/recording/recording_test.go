@@ -16,7 +16,7 @@ import (
 	"senkei/internal/run/systems"
 )
 
-const description = `system: %s
+const descriptionFormat = `system: %s
 promise: {consistency: linearizable}
 ports: {http: 0}
 processes: {kv: {package: ., args: ['{{.Listen "http"}}']}}
@@ -39,7 +39,7 @@ func tree(t *testing.T) func(string) string {
 	}
 	for folder, store := range map[string]string{"old": "kv", "new": "kv", "unbuilt": "kv", "other": "queue"} {
 		write(folder+"/.git", "")
-		write(folder+"/test/system.yaml", fmt.Sprintf(description, store))
+		write(folder+"/test/system.yaml", fmt.Sprintf(descriptionFormat, store))
 	}
 	for _, path := range []string{"old/bin/kv", "new/bin/kv", "other/bin/kv", "usr/bin/kv", "new/node.py", "empty/.git"} {
 		write(path, "")
@@ -154,7 +154,7 @@ func TestAReplayTakesTheTimeToRecoverFromThePresentDescription(t *testing.T) {
 	recorded := harness.Test{Recover: harness.Duration(time.Second)}
 	for times, want := range map[string]time.Duration{"": time.Second, "times: {recover: 3m}": 3 * time.Minute} {
 		path := filepath.Join(t.TempDir(), "system.yaml")
-		require.NoError(t, os.WriteFile(path, []byte(fmt.Sprintf(description, "kv")+times), 0o644))
+		require.NoError(t, os.WriteFile(path, []byte(fmt.Sprintf(descriptionFormat, "kv")+times), 0o644))
 		sys, err := systems.Find(path)
 		require.NoError(t, err)
 		require.Equal(t, harness.Duration(want), timeToRecover(recorded, sys))
@@ -163,7 +163,7 @@ func TestAReplayTakesTheTimeToRecoverFromThePresentDescription(t *testing.T) {
 
 func TestVariablesMayNotWeakenThePromise(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "system.yaml")
-	text := strings.Replace(description, "linearizable}", `linearizable, crash: "{{.Vars.crash}}"}`, 1)
+	text := strings.Replace(descriptionFormat, "linearizable}", `linearizable, crash: "{{.Vars.crash}}"}`, 1)
 	require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, text+"vars: {crash: keeps-acknowledged}\n", "kv"), 0o644))
 	dir := saveRun(t, t.TempDir(), harness.Test{System: path})
 

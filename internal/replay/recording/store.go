@@ -14,7 +14,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/gosim/simcontainer"
@@ -282,7 +282,7 @@ func (r *Recording) describeReference() string {
 
 // describeBuilds says where each package is built from. Several folders below home share one line, so that a store
 // with many roles does not fill the screen.
-func describeBuilds(home string, packages []declared.Package) (lines []string) {
+func describeBuilds(home string, packages []description.Package) (lines []string) {
 	var programs []string
 	for _, p := range packages {
 		source := checkout.Absolute(p.Dir)

@@ -17,7 +17,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/run/systems"
 	"senkei/node/bugs"
@@ -103,12 +103,12 @@ func BuildAllPackages(ctx context.Context, sys *systems.System) (b Set, err erro
 }
 
 // buildPackages builds Go packages of sys, and adds them to sys.Executables.
-func (s *Set) buildPackages(ctx context.Context, packages []declared.Package, sys *systems.System, on Platform) error {
+func (s *Set) buildPackages(ctx context.Context, packages []description.Package, sys *systems.System, on Platform) error {
 	programs := map[string]string{}
 	maps.Copy(programs, sys.Executables.Programs)
 	for _, p := range packages {
 		on := on
-		if declared.IsClientSide(p.Process) { // it runs here, even if the nodes run in containers
+		if description.IsClientSide(p.Process) { // it runs here, even if the nodes run in containers
 			on = Host
 		}
 		path, err := s.tempFile(on.FileName(p.Process))
@@ -125,7 +125,7 @@ func (s *Set) buildPackages(ctx context.Context, packages []declared.Package, sy
 }
 
 // buildPackage builds p into the executable at path.
-func buildPackage(ctx context.Context, p declared.Package, path string, on Platform) error {
+func buildPackage(ctx context.Context, p description.Package, path string, on Platform) error {
 	env := []string{"GOOS=" + on.OS, "GOARCH=" + on.Arch, gocmd.TagsVariable(ctx, p.Dir, p.Tags)}
 	err := bugs.Build(ctx, p.Dir, "", p.Path, path, env...)
 	if err == nil {

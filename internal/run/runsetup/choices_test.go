@@ -10,12 +10,13 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/run/systems"
 )
 
 // drawAll returns the choices of many seeds. It checks that those of each can be taken back.
 func drawAll(t *testing.T, given harness.Test, longValues bool) string {
-	d, err := declared.Read([]byte("like: etcd\nvars: {a: 1, b: 1}\nchoices: {a: [2, 3], b: [4]}"), "x.yaml", ".", nil)
+	d, err := description.Read([]byte("like: etcd\nvars: {a: 1, b: 1}\nchoices: {a: [2, 3], b: [4]}"), "x.yaml", ".", nil)
 	require.NoError(t, err)
 	var all []string
 	for seed := range uint64(100) {

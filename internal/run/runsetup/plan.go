@@ -18,7 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/owner"
-	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/harness/verdict/promise"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
@@ -129,7 +129,7 @@ func (o *Options) checkInstalled(sys systems.System, runtime string) error {
 	toBuild := sys.PackagesToBuild(runtime)
 	configured := sys.New(systems.Options{Runtime: runtime, Isolation: o.Isolation})
 	for _, p := range systems.Processes(configured) {
-		if p.Binary == "" || slices.ContainsFunc(toBuild, func(b declared.Package) bool { return b.Process == p.Name }) {
+		if p.Binary == "" || slices.ContainsFunc(toBuild, func(b description.Package) bool { return b.Process == p.Name }) {
 			continue
 		}
 		if _, err := exec.LookPath(p.Binary); err != nil {

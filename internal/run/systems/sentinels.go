@@ -5,6 +5,7 @@ import (
 
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
 	"senkei/internal/run/usage"
 )
 
@@ -22,7 +23,7 @@ func (s System) OnLayout(layout *services.Layout, name string, set []string) (Sy
 		if err != nil {
 			return s, err
 		}
-		d, err := declared.Read(sentinelsApart, name, ".", vars)
+		d, err := description.Read(sentinelsApart, name, ".", vars)
 		if err != nil {
 			return s, usage.Wrap(err)
 		}

@@ -9,6 +9,9 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/program"
+	"senkei/harness/systems/declared/systemcheck"
 	"senkei/history"
 	"senkei/internal/base/child"
 	"senkei/internal/base/redact"
@@ -55,7 +58,7 @@ type Options struct {
 	Isolation  string   // isolation level that transactions request
 	ClientLog  string   // file that receives the stderr of client programs
 	// StartProgram starts the client programs. If it is nil, they run on this machine.
-	StartProgram func(declared.ProgramCommand) (declared.ProgramProcess, error)
+	StartProgram func(program.Command) (program.Process, error)
 	// Progress receives a line of text whenever the startup advances. It may be nil.
 	Progress func(line string)
 
@@ -68,12 +71,12 @@ func (s System) New(o Options) cluster.System {
 	return s.wrap(s.build(s.Executables, o))
 }
 
-// NewTrial returns a trial of the description of s, which logs to w, and the system from which its cluster must be
+// NewValidation returns a validation of the description of s, which logs to w, and the system from which its cluster must be
 // started. s.Description must not be nil.
-func (s System) NewTrial(o Options, w io.Writer) (*declared.Trial, cluster.System) {
+func (s System) NewValidation(o Options, w io.Writer) (*systemcheck.Validation, cluster.System) {
 	o.oldData = s.MayHoldOldData(o.Runtime)
-	trial := declared.NewTrial(s.Description, declaredOptions(s.Executables, o, declared.Options{}), w)
-	return trial, s.wrap(trial.System())
+	validation := systemcheck.NewValidation(s.Description, declaredOptions(s.Executables, o, declared.Options{}), w)
+	return validation, s.wrap(validation.System())
 }
 
 // wrap adds the compose file and the upgrades of s to sys.
@@ -98,15 +101,15 @@ func (s System) Unconfigured(runtime string) cluster.System {
 
 // PackagesToBuild returns the Go packages that must be built, and added to Executables.Programs, before the nodes can
 // start on a runtime with a real clock.
-func (s System) PackagesToBuild(runtime string) []declared.Package {
+func (s System) PackagesToBuild(runtime string) []description.Package {
 	if s.Description == nil {
 		return nil
 	}
-	packages := s.Description.PackagesToBuild(declared.Options{
+	packages := s.Description.PackagesToBuild(description.LaunchOptions{
 		Binaries: s.Executables.Programs, Processes: runtime == "local" || s.Executables.Pack,
 	})
 	if s.Layout != nil { // the services replace the processes
-		return slices.DeleteFunc(packages, func(p declared.Package) bool { return !declared.IsClientSide(p.Process) })
+		return slices.DeleteFunc(packages, func(p description.Package) bool { return !description.IsClientSide(p.Process) })
 	}
 	return packages
 }
@@ -272,7 +275,7 @@ func (s System) ParsePrograms(flag string, named []string) (map[string]string, e
 	if s.Description != nil {
 		processes = s.Description.Programs()
 		for _, p := range s.Description.Packages() {
-			if declared.IsClientSide(p.Process) && flag == "--binary" {
+			if description.IsClientSide(p.Process) && flag == "--binary" {
 				processes = append(processes, p.Process)
 			}
 		}

@@ -13,6 +13,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
+	"senkei/harness/systems/declared/description"
+	"senkei/harness/systems/declared/known"
 	"senkei/harness/systems/node"
 	"senkei/internal/run/usage"
 )
@@ -26,7 +28,7 @@ const virtual = "virtual"
 // All returns the built-in systems, starting with the reference node.
 func All() []System {
 	all := []System{referenceSystem()}
-	for _, d := range declared.Known() {
+	for _, d := range description.Known() {
 		all = append(all, FromDescription(d, declared.Options{}))
 	}
 	return all
@@ -34,7 +36,7 @@ func All() []System {
 
 // Names returns the names of the built-in systems, in the order of [All]. Every command calls it at startup, so it
 // avoids parsing their descriptions.
-func Names() []string { return append([]string{Reference}, declared.KnownNames()...) }
+func Names() []string { return append([]string{Reference}, known.Names()...) }
 
 // Choices describes the values of --system, for help texts and error messages.
 func Choices() string { return strings.Join(Names(), ", ") + ", or a YAML file that describes one" }
@@ -88,15 +90,15 @@ func Find(name string, set ...string) (System, error) {
 	if err != nil {
 		return System{}, err
 	}
-	read := declared.ReadKnown
+	read := description.ReadKnown
 	switch {
 	case IsDescriptionFile(name):
-		read = declared.ReadFileWith
+		read = description.ReadFile
 	case name == Reference && len(set) > 0:
 		return System{}, usage.Errorf("--set: the reference store has no vars; give it flags with --node-arg")
 	case name == Reference:
 		return referenceSystem(), nil
-	case !slices.Contains(declared.KnownNames(), name):
+	case !slices.Contains(known.Names(), name):
 		return System{}, usage.Errorf("unknown system %q; choose one of %s", name, Choices())
 	}
 	d, err := read(name, vars)
