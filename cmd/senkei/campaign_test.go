@@ -11,7 +11,7 @@ import (
 
 	"senkei/cmd/senkei/internal/campaigncmd"
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/dev/golden"
@@ -208,6 +208,6 @@ func TestACampaignLetsAKnownFailurePass(t *testing.T) {
 	require.NoError(t, os.WriteFile("stale.jsonl", []byte(stale), 0o644))
 	require.NoError(t, os.WriteFile("c.yaml", []byte("name: c\nhistories: {files: [stale.jsonl], arguments: [--model=register]}\n"), 0o644))
 	entry := regexp.MustCompile(`Signature: .*`).FindString(requireExit(t, cli.ExitInvalid, "campaign", "run", "c.yaml"))
-	require.Contains(t, requireExit(t, 0, "campaign", "run", "c.yaml", "--known", writeTempFile(t, entry)), verdict.KnownWord)
+	require.Contains(t, requireExit(t, 0, "campaign", "run", "c.yaml", "--known", writeTempFile(t, entry)), verdicttext.KnownWord)
 	requireExit(t, cli.ExitInvalid, "campaign", "run", "c.yaml", "--known", writeTempFile(t, "another"))
 }

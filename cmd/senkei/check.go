@@ -15,7 +15,7 @@ import (
 	"senkei/checker/pipeline"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
@@ -77,7 +77,7 @@ With --certificate it also writes a proof, which ` + "`senkei verify`" + ` check
 			if err != nil {
 				return err
 			}
-			cli.RecordJUnit(cmd.Context(), verdict.JUnitCase(result, "check", args[0]))
+			cli.RecordJUnit(cmd.Context(), verdicttext.JUnitCase(result, "check", args[0]))
 			return cli.PrintResult(cmd, result, asJSON)
 		},
 	}

@@ -12,7 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
@@ -162,7 +162,7 @@ func TestAVerdictSaysWhoChecked(t *testing.T) {
 	const agreed = "VALID: the history is linearizable; Porcupine and Senkei's checker agree on both keys\n"
 	text := verdictOf(run...)
 	require.True(t, strings.HasPrefix(text, agreed), text)
-	require.LessOrEqual(t, strings.Count(text, "\n"), verdict.ValidLinesMax)
+	require.LessOrEqual(t, strings.Count(text, "\n"), verdicttext.ValidLinesMax)
 	require.Contains(t, verdictOf("view", latest), agreed)
 	require.Contains(t, verdictOf("check", latest), agreed)
 

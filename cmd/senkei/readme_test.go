@@ -11,7 +11,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 )
 
@@ -41,7 +41,7 @@ func readmeVerdicts(t *testing.T) map[string][]string {
 }
 
 func continuesLine(first, next string) bool {
-	return terminal.WrapLine(first+" "+strings.TrimSpace(next), verdict.Columns) == terminal.WrapLine(first, verdict.Columns)+"\n"+next
+	return terminal.WrapLine(first+" "+strings.TrimSpace(next), verdicttext.Columns) == terminal.WrapLine(first, verdicttext.Columns)+"\n"+next
 }
 
 // shapeMasks replace the figures and names of a verdict, in this order.

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 )
 
 // evil moves the cursor, breaks lines, reverses the text direction, hides text and forges a verdict.
@@ -71,7 +71,7 @@ func TestHistoryTextIsEscapedOnTheTerminal(t *testing.T) {
 		}
 	}
 	for line := range strings.Lines(func() string { _, stdout, _ := senkei("check", name); return stdout }()) {
-		require.LessOrEqual(t, len([]rune(line)), verdict.NoteRunes+10, line)
+		require.LessOrEqual(t, len([]rune(line)), verdicttext.NoteRunes+10, line)
 	}
 }
 

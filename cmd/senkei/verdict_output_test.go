@@ -15,7 +15,7 @@ import (
 	"senkei/cmd/senkei/internal/campaigncmd"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/history"
 	"senkei/internal/campaign/campaignrunner"
@@ -117,7 +117,7 @@ func TestTheSuggestedCommandWritesAReport(t *testing.T) {
 	require.FileExists(t, "report.html")
 }
 
-func printShort(v *verdict.Text) string {
+func printShort(v *verdicttext.Text) string {
 	var out strings.Builder
 	v.Print(&out, false)
 	return out.String()
@@ -154,7 +154,7 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 		}
 		core.Sentences = append(core.Sentences, prose("The fault kill n1"))
 		warning, remark := prose("Doubt"), prose("Aside")
-		v := verdict.OfResult(runcommand.Checked{Result: harness.Result{
+		v := verdicttext.OfResult(runcommand.Checked{Result: harness.Result{
 			Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "it is broken", Evidence: core},
 			Notes: []string{warning, remark}, Remarks: []string{remark},
 			Report: strings.Repeat("dir/", rng.IntN(40)) + "report.html", Replay: "senkei replay run",
@@ -174,8 +174,8 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 }
 
 func TestACauseWithoutAnEndPointsToVerbose(t *testing.T) {
-	v := verdict.New(checker.Unknown, "UNKNOWN", checker.NothingProved)
-	v.Add(verdict.RankEssential, "  n1 logged%s", strings.Repeat(" word", 290))
+	v := verdicttext.New(checker.Unknown, "UNKNOWN", checker.NothingProved)
+	v.Add(verdicttext.RankEssential, "  n1 logged%s", strings.Repeat(" word", 290))
 	require.Contains(t, printShort(v), "--verbose")
 	requireShortVerdict(t, cli.ExitUnknown, printShort(v))
 }
@@ -185,8 +185,8 @@ func TestACauseThatIsCutToItsLabelPointsToVerbose(t *testing.T) {
 		2:   "  Lost for good: word word.\n",
 		290: "  Lost for good: --verbose prints the details.\n",
 	} {
-		v := verdict.New(checker.Invalid, "INVALID", "a write is lost")
-		v.Add(verdict.RankEssential, "  Lost for good:%s.", strings.Repeat(" word", words))
+		v := verdicttext.New(checker.Invalid, "INVALID", "a write is lost")
+		v.Add(verdicttext.RankEssential, "  Lost for good:%s.", strings.Repeat(" word", words))
 		require.Contains(t, printShort(v), want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/harness/report"
 	"senkei/harness/report/junit"
@@ -64,7 +64,7 @@ the --junit file of a command, such as a whole hunt.`,
 				_, err = fmt.Fprint(terminal.AsCode(cmd.OutOrStdout()), text)
 				return err
 			}
-			verdict.OfResult(result).Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
+			verdicttext.OfResult(result).Print(cmd.OutOrStdout(), cli.IsVerbose(cmd))
 			if !open {
 				return nil
 			}

@@ -43,7 +43,7 @@ var prohibitions = []prohibition{
 	},
 	{
 		rule: "the commands' shared flags and printing know no features",
-		from: []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdict"},
+		from: []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdicttext"},
 		never: []string{
 			"internal/campaign/", "internal/course/", "internal/hunt", "internal/replay/", "internal/scaffold/",
 			"internal/serve", "internal/shrink", "internal/sweep/", "internal/why",

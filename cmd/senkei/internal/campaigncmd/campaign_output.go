@@ -11,7 +11,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/campaignrunner"
@@ -24,7 +24,7 @@ import (
 // holds r, unless the user named it. The findings are compared with those of the earlier results.
 func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, savedAs string, earlier ...campaign.Summary) error {
 	s := r.Summary()
-	v := verdict.OfTally(t, fmt.Sprintf("campaign %s, %d of %d shards, %s: %s",
+	v := verdicttext.OfTally(t, fmt.Sprintf("campaign %s, %d of %d shards, %s: %s",
 		r.Campaign, s.Done, s.Shards, textfmt.Count(s.Runs, "run"), t.Total()))
 	addCampaignTotals(v, s)
 	findings := campaignrunner.Findings(s, t.Known, earlier...)
@@ -37,19 +37,19 @@ func reportCampaign(cmd *cobra.Command, r campaign.Result, t *tally.Tally, saved
 	}
 	addShardProblems(v, s)
 	v.AddWarnings(t)
-	v.AddCode(verdict.RankLink, "Result", savedAs)
+	v.AddCode(verdicttext.RankLink, "Result", savedAs)
 	// A comparison is asked for to see every finding.
 	v.Print(cmd.OutOrStdout(), cli.IsVerbose(cmd) || len(earlier) > 0)
-	cli.RecordJUnit(cmd.Context(), tally.WholeAndGroupCases(t, t.Case("campaign", r.Campaign, v.String()), verdict.ExplainGroup)...)
+	cli.RecordJUnit(cmd.Context(), tally.WholeAndGroupCases(t, t.Case("campaign", r.Campaign, v.String()), verdicttext.ExplainGroup)...)
 	return cli.ExitWith(t.ExitCode())
 }
 
-func addCampaignTotals(v *verdict.Text, s campaign.Summary) {
-	v.Add(verdict.RankFigure, "%s, %s succeeded; %v of processor time; digest %016x",
+func addCampaignTotals(v *verdicttext.Text, s campaign.Summary) {
+	v.Add(verdicttext.RankFigure, "%s, %s succeeded; %v of processor time; digest %016x",
 		textfmt.Count(s.Operations, "operation"), textfmt.Number(s.OK), s.CPU.Round(time.Millisecond), s.Digest)
-	v.Add(verdict.RankVerbose, "Faults: %s", textfmt.FaultCounts(s.Faults))
+	v.Add(verdicttext.RankVerbose, "Faults: %s", textfmt.FaultCounts(s.Faults))
 	if s.Canary != campaign.NoCanary {
-		v.Add(verdict.RankFigure, "Canary: %s", s.Canary)
+		v.Add(verdicttext.RankFigure, "Canary: %s", s.Canary)
 	}
 	if len(s.Marks) > 0 {
 		simcmd.AddCoverage(v, campaignrunner.UnreachedMarks(s))
@@ -61,7 +61,7 @@ func addCampaignTotals(v *verdict.Text, s campaign.Summary) {
 			text += fmt.Sprintf("; found after %s and %.2f s of processor time",
 				textfmt.Count(p.KillRuns, "run"), p.KillCPU.Seconds())
 		}
-		v.Add(verdict.RankVerbose, "%s", text)
+		v.Add(verdicttext.RankVerbose, "%s", text)
 	}
 }
 
@@ -70,10 +70,10 @@ const groupsMax = 50
 
 // addFindings adds the groups of findings. If they were compared with earlier ones, each is marked as new, known, gone
 // or back.
-func addFindings(v *verdict.Text, groups []campaign.Remembered, compared bool) {
-	var all []verdict.ExampleRun
+func addFindings(v *verdicttext.Text, groups []campaign.Remembered, compared bool) {
+	var all []verdicttext.ExampleRun
 	for _, g := range groups {
-		kind := cmp.Or(g.Failures.First().String(), verdict.RuleOf(g.Finder))
+		kind := cmp.Or(g.Failures.First().String(), verdicttext.RuleOf(g.Finder))
 		title := fmt.Sprintf("%s: %s on %s, %s", kind, g.Shape, g.Place, textfmt.Count(g.Runs, "run"))
 		if compared {
 			title = string(g.Status) + ": " + title
@@ -81,23 +81,23 @@ func addFindings(v *verdict.Text, groups []campaign.Remembered, compared bool) {
 		if g.Rest > 0 {
 			title += fmt.Sprintf(", and %d not shrunk", g.Rest)
 		}
-		all = append(all, verdict.ExampleRun{
-			Title: title, Cause: textfmt.Abridge(g.Text, verdict.NoteRunes), Replay: g.Replay, Dir: g.Kept,
+		all = append(all, verdicttext.ExampleRun{
+			Title: title, Cause: textfmt.Abridge(g.Text, verdicttext.NoteRunes), Replay: g.Replay, Dir: g.Kept,
 		})
 	}
 	v.AddExamples(all[:min(len(all), groupsMax)]...)
 	if more := len(all) - groupsMax; more > 0 {
-		v.Add(verdict.RankEssential, "The result has %s.", textfmt.Count(more, "more group"))
+		v.Add(verdicttext.RankEssential, "The result has %s.", textfmt.Count(more, "more group"))
 	}
 }
 
-func addShardProblems(v *verdict.Text, s campaign.Summary) {
+func addShardProblems(v *verdicttext.Text, s campaign.Summary) {
 	if s.Canary == campaign.Missed {
-		v.Add(verdict.RankWarning, "BLIND: the canary is a planted bug, and it was not found. "+
+		v.Add(verdicttext.RankWarning, "BLIND: the canary is a planted bug, and it was not found. "+
 			"The absence of other findings therefore proves nothing.")
 	}
 	if n := len(s.Missing); n > 0 {
-		v.Add(verdict.RankEssential, "Missing: %s, %s", textfmt.Count(n, "shard"), listShards(s.Missing))
+		v.Add(verdicttext.RankEssential, "Missing: %s, %s", textfmt.Count(n, "shard"), listShards(s.Missing))
 	}
 	if n := len(s.Disputed); n > 0 {
 		v.Warn("Conflicting results, which a simulation must never give: %s, %s",

@@ -9,7 +9,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/campaign/matrix"
@@ -36,7 +36,7 @@ func newCellPrinter(out io.Writer, verbose bool) func(number, of int, o matrix.O
 		terminal.PrintLine(out, "%s", text)
 		wasJudged := o.Status == matrix.Violation || o.Status == matrix.Unknown
 		if o.Reason != "" && (verbose || !wasJudged) {
-			terminal.PrintLine(out, "  %s", textfmt.Abridge(o.Reason, verdict.NoteRunes))
+			terminal.PrintLine(out, "  %s", textfmt.Abridge(o.Reason, verdicttext.NoteRunes))
 		}
 		if o.Run != "" && o.Status != matrix.Valid {
 			terminal.PrintLine(out, "  %s", o.Run)
@@ -51,12 +51,12 @@ func reportMatrix(cmd *cobra.Command, name string, all []matrix.Outcome, t *tall
 }
 
 // MatrixText returns the verdict on a matrix. t is its tally.
-func MatrixText(name string, all []matrix.Outcome, t *tally.Tally) *verdict.Text {
+func MatrixText(name string, all []matrix.Outcome, t *tally.Tally) *verdicttext.Text {
 	failed := campaignrunner.FailedRuns(all)
-	v := verdict.OfTally(t, fmt.Sprintf("%s of the matrix %q: %s", textfmt.Count(t.Total().Runs, "run"), name, t.Total()))
+	v := verdicttext.OfTally(t, fmt.Sprintf("%s of the matrix %q: %s", textfmt.Count(t.Total().Runs, "run"), name, t.Total()))
 	violated := t.Total().Violated > 0
 	if len(failed) > 0 && !violated {
-		v.AddExamples(verdict.ExampleRun{Title: failed[0].Cell.String() + ":", Cause: failed[0].Reason})
+		v.AddExamples(verdicttext.ExampleRun{Title: failed[0].Cell.String() + ":", Cause: failed[0].Reason})
 		v.ListGroups(t, t.Groups())
 	} else {
 		v.AddGroups(t, t.Groups())

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -25,7 +25,7 @@ import (
 func PrintResult(cmd *cobra.Command, c runcommand.Checked, asJSON bool) error {
 	out := cmd.OutOrStdout()
 	if !asJSON {
-		verdict.OfResult(c).Print(out, IsVerbose(cmd))
+		verdicttext.OfResult(c).Print(out, IsVerbose(cmd))
 		return cmp.Or(c.WriteErr, ExitWith(c.ExitCode))
 	}
 	err := c.WriteJSON(terminal.AsCode(out))
@@ -33,12 +33,12 @@ func PrintResult(cmd *cobra.Command, c runcommand.Checked, asJSON bool) error {
 }
 
 // AddJournalCommand repeats cmd on disks with a journal, if its violations all need a disk without one.
-func AddJournalCommand(cmd *cobra.Command, v *verdict.Text, groups []tally.Group) {
-	if !verdict.LeadsWithBrokenOrder(groups) {
+func AddJournalCommand(cmd *cobra.Command, v *verdicttext.Text, groups []tally.Group) {
+	if !verdicttext.LeadsWithBrokenOrder(groups) {
 		return
 	}
 	args := slices.DeleteFunc(CommandLine(cmd)[1:], func(word string) bool { return strings.HasPrefix(word, "--disk=") })
-	v.AddCode(verdict.RankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", harness.JournalDisk).String())
+	v.AddCode(verdicttext.RankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", harness.JournalDisk).String())
 }
 
 // GroupsJSONUsage is the help text of --json for the commands that end in [FinishTally].
@@ -83,7 +83,7 @@ func PrintServices(out io.Writer, s systems.System) {
 	}
 }
 
-// VerdictCommands are the commands that end in a verdict.Text.
+// VerdictCommands are the commands that end in a verdicttext.Text.
 var VerdictCommands = []string{
 	"run", "demo", "hunt", "sim", "replay", "shrink", "check", "view", "matrix", "maelstrom test",
 	"campaign run", "campaign merge", "campaign show",

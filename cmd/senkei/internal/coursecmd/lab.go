@@ -14,7 +14,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/course/labrunner"
@@ -170,7 +170,7 @@ func printLabGrade(out io.Writer, found *labs.Finding, status checker.Status, ne
 		if found.Rule == "" {
 			what = "it does not compile"
 		}
-		fmt.Fprintf(out, "%s: %s\n", verdict.Word(status), what)
+		fmt.Fprintf(out, "%s: %s\n", verdicttext.Word(status), what)
 		printFindingDetails(out, *found)
 	}
 }

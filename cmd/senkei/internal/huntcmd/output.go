@@ -11,7 +11,7 @@ import (
 
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness/report/junit"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/hunt"
@@ -49,32 +49,32 @@ func followHunt(out io.Writer, h *hunt.Hunt, verbose bool) (stop func()) {
 }
 
 // huntText returns the verdict on a hunt that took the given time.
-func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdict.Text) {
+func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdicttext.Text) {
 	switch status := o.Tally.Verdict().Status; {
 	case status == checker.Invalid && !keptGoing && o.Result != nil:
-		v = verdict.OfFailedRun(o.Tally, runcommand.Checked{Result: *o.Result})
+		v = verdicttext.OfFailedRun(o.Tally, runcommand.Checked{Result: *o.Result})
 		if _, err := os.Stat(o.Run.BugReport()); err == nil && o.Run != "" {
-			v.AddCode(verdict.RankVerbose, "Text for a bug report", o.Run.BugReport())
+			v.AddCode(verdicttext.RankVerbose, "Text for a bug report", o.Run.BugReport())
 		}
 		v.ListGroups(o.Tally, o.Groups)
-		if o.JournalRuns > 0 && verdict.LeadsWithBrokenOrder(o.Groups) {
-			v.Add(verdict.RankList, "The hunt went on with --disk journal, and found no other violation in %s.",
+		if o.JournalRuns > 0 && verdicttext.LeadsWithBrokenOrder(o.Groups) {
+			v.Add(verdicttext.RankList, "The hunt went on with --disk journal, and found no other violation in %s.",
 				textfmt.Count(o.JournalRuns, "run"))
 		} else {
-			v.Add(verdict.RankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
+			v.Add(verdicttext.RankFigure, "Found after %.0f s and %s. --keep-going looks for more.", took.Seconds(), o.Coverage())
 		}
 		listAttacks(v, o)
 	case status == checker.Unknown:
-		v = verdict.New(status, verdict.Word(status), o.Summary)
+		v = verdicttext.New(status, verdicttext.Word(status), o.Summary)
 		if o.Result != nil {
 			v.AddRemedy(*o.Result)
-			v.AddCode(verdict.RankLink, "Report", o.Result.Report)
-			v.AddCode(verdict.RankLink, "Reproduce", o.Result.Replay)
+			v.AddCode(verdicttext.RankLink, "Report", o.Result.Report)
+			v.AddCode(verdicttext.RankLink, "Reproduce", o.Result.Replay)
 		}
 		v.ListGroups(o.Tally, o.Groups)
 		addAttacks(v, o)
 	default:
-		v = verdict.OfTally(o.Tally, o.Summary)
+		v = verdicttext.OfTally(o.Tally, o.Summary)
 		v.AddGroups(o.Tally, o.Groups)
 		addAttacks(v, o)
 	}
@@ -84,29 +84,29 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdict.Te
 }
 
 // huntCases returns the JUnit cases of a hunt in the named system. The first holds the whole verdict.
-func huntCases(system string, o hunt.Outcome, v *verdict.Text) []junit.Case {
+func huntCases(system string, o hunt.Outcome, v *verdicttext.Text) []junit.Case {
 	whole := o.Tally.Case(system, "hunt", v.String())
 	whole.Message = o.Summary
 	whole.Warnings = v.Warnings()
-	return tally.WholeAndGroupCases(o.Tally, whole, verdict.ExplainGroup)
+	return tally.WholeAndGroupCases(o.Tally, whole, verdicttext.ExplainGroup)
 }
 
 // addAttacks counts the attacks that were not played, and lists the status of each for --verbose.
-func addAttacks(v *verdict.Text, o hunt.Outcome) {
+func addAttacks(v *verdicttext.Text, o hunt.Outcome) {
 	if unplayed := strings.Join(listAttacks(v, o), ", "); unplayed != "" {
 		v.AddHint("Other attacks: %s. --verbose lists them.", unplayed)
-		v.Add(verdict.RankVerbose, "Attacks that were not played: %s.", unplayed)
+		v.Add(verdicttext.RankVerbose, "Attacks that were not played: %s.", unplayed)
 	}
 
 	isUnreached := func(a *hunt.Attack) bool { return a.Status == hunt.NotReached }
 	if o.Status == checker.Valid && slices.ContainsFunc(o.Attacks, isUnreached) {
-		v.Add(verdict.RankExplanation, "A larger --budget reaches more.")
+		v.Add(verdicttext.RankExplanation, "A larger --budget reaches more.")
 	}
 }
 
 // listAttacks lists the status of each attack for --verbose. It returns the counts of those that were not played, such
 // as "3 not reached".
-func listAttacks(v *verdict.Text, o hunt.Outcome) (unplayed []string) {
+func listAttacks(v *verdicttext.Text, o hunt.Outcome) (unplayed []string) {
 	for _, status := range []hunt.Status{hunt.Played, hunt.Undecided, hunt.NotReached, hunt.Impossible, hunt.Skipped} {
 		var groups []string // the attacks of a group have the same workload, size and reason
 		names := map[string][]string{}
@@ -131,13 +131,13 @@ func listAttacks(v *verdict.Text, o hunt.Outcome) (unplayed []string) {
 			unplayed = append(unplayed, fmt.Sprintf("%d %s", count, status))
 		}
 		if count > 0 {
-			v.Add(verdict.RankVerbose, "%s:", textfmt.Capitalize(string(status)))
+			v.Add(verdicttext.RankVerbose, "%s:", textfmt.Capitalize(string(status)))
 		}
 		for _, group := range groups {
 			if list := strings.Join(names[group], ", "); status == hunt.Impossible {
-				v.Add(verdict.RankVerbose, "  %s (%s)", list, group)
+				v.Add(verdicttext.RankVerbose, "  %s (%s)", list, group)
 			} else {
-				v.Add(verdict.RankVerbose, "  %s: %s", group, list)
+				v.Add(verdicttext.RankVerbose, "  %s: %s", group, list)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/replay"
 	"senkei/internal/replay/proof"
@@ -30,17 +30,17 @@ func (f *replayFlags) replayLive(cmd *cobra.Command, s *replay.Session) error {
 	v := triesText(result)
 	if fix := result.Verdict(); !trial.Target.IsZero() && v.Status == checker.Valid && fix.Status != checker.Valid {
 		v.Warn("This proves no fix. %s", fix.Reason)
-		v.AddCode(verdict.RankLink, "Test a fix", seedsCommand(cmd, s.Recording.Name()).String())
+		v.AddCode(verdicttext.RankLink, "Test a fix", seedsCommand(cmd, s.Recording.Name()).String())
 	}
 	return cmp.Or(f.printTrial(cmd, v, result), cli.ExitWith(v.Status.ExitCode()))
 }
 
 // triesText returns the verdict on the tries of a replay.
-func triesText(r *proof.Result) *verdict.Text {
-	v := verdict.OfTally(r.Tally(), r.String())
+func triesText(r *proof.Result) *verdicttext.Text {
+	v := verdicttext.OfTally(r.Tally(), r.String())
 	addTrialNotes(v, r)
 	if try := r.Example(); try != nil && v.Status != checker.Valid {
-		v.AddExamples(verdict.ExampleRun{Dir: string(try.Dir)})
+		v.AddExamples(verdicttext.ExampleRun{Dir: string(try.Dir)})
 	}
 	return v
 }

@@ -15,7 +15,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -196,13 +196,13 @@ func (f *replayFlags) newFailure(given simulation.Failure, p simulation.Plan, o 
 func printMissedFailure(out io.Writer, given simulation.Failure, o simulation.Outcome) {
 	terminal.PrintLine(out, "The plan no longer runs as it was recorded (hash %s, recorded was %s), because the node or Senkei "+
 		"has changed. It did not show its failure, %s, but that proves no fix.",
-		simulation.FormatHash(o.Hash), given.Hash, verdict.RuleOf(given.Class))
+		simulation.FormatHash(o.Hash), given.Hash, verdicttext.RuleOf(given.Class))
 }
 
 // printReplayComparison prints whether the replay matches the recorded outcome.
 func printReplayComparison(out io.Writer, given simulation.Failure, o simulation.Outcome) {
 	now := simulation.FormatHash(o.Hash)
-	then, found := cmp.Or(verdict.RuleOf(given.Class), "no finding"), cmp.Or(verdict.RuleOf(o.Class), "no finding")
+	then, found := cmp.Or(verdicttext.RuleOf(given.Class), "no finding"), cmp.Or(verdicttext.RuleOf(o.Class), "no finding")
 	if rule, _ := sim.FindRule(o.Class); rule.Succeeds(given.Class) {
 		then = found
 	}
@@ -254,7 +254,7 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 	}
 	f.MarkLatest(cmd, dir)
 	fmt.Fprintf(out, "%s: from %s and %s to %d and %d, in %s and %.1f s\n",
-		verdict.RuleOf(small.Outcome.Class),
+		verdicttext.RuleOf(small.Outcome.Class),
 		textfmt.Count(len(given.Plan.Operations), "operation"), textfmt.Count(len(given.Plan.Faults), "fault"),
 		len(small.Plan.Operations), len(small.Plan.Faults), textfmt.Count(small.Runs, "run"),
 		time.Since(began).Seconds())

@@ -16,7 +16,7 @@ import (
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
@@ -163,22 +163,22 @@ func (f *replayFlags) runTrial(
 }
 
 // proofText returns the verdict on a fix, with the next step.
-func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r *proof.Result) *verdict.Text {
+func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r *proof.Result) *verdicttext.Text {
 	conclusion := r.Verdict()
-	v := verdict.New(conclusion.Status, verdict.Word(conclusion.Status), conclusion.Summary)
-	v.Add(verdict.RankEssential, "%s", strings.TrimSpace(r.String()+" "+conclusion.Reason))
-	v.Add(verdict.RankExplanation, "The failure: %s", run.Target().Line)
+	v := verdicttext.New(conclusion.Status, verdicttext.Word(conclusion.Status), conclusion.Summary)
+	v.Add(verdicttext.RankEssential, "%s", strings.TrimSpace(r.String()+" "+conclusion.Reason))
+	v.Add(verdicttext.RankExplanation, "The failure: %s", run.Target().Line)
 	addTrialNotes(v, r)
 	isInTheWay := conclusion.Status == checker.Invalid || r.Starves() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
 	example := r.Example()
 	if example != nil && isInTheWay {
 		if example.Outcome != tally.Violated && example.Signature != "" { // the warnings explain the others
-			v.Add(verdict.RankEssential, "  %s", example.Reason)
+			v.Add(verdicttext.RankEssential, "  %s", example.Reason)
 		}
-		v.AddCode(verdict.RankLink, "Example", string(example.Dir))
+		v.AddCode(verdicttext.RankLink, "Example", string(example.Dir))
 	}
 	if conclusion.Status == checker.Valid && run.Scenario == nil {
-		v.Add(verdict.RankList, "A change can also move a bug out of one scenario's reach, so hunt again.")
+		v.Add(verdicttext.RankList, "A change can also move a bug out of one scenario's reach, so hunt again.")
 	}
 
 	again := seedsCommand(cmd, run.Name())
@@ -187,49 +187,49 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	switch other := r.OtherExample(); {
 	case r.IsMeasurement && f.save != "" && r.Before.Found > 0: // the saved file is the next step
 	case r.IsMeasurement && r.Before.Found > 0 && r.MeasureCommand != "" && run.Scenario != nil:
-		v.Add(verdict.RankEssential, "The file has other rules, so it confirms no fix until it is saved with a new rate.")
-		v.AddCode(verdict.RankLink, "Save it", replayOnSameStore(cmd, run.Name()).Flag("save", run.Name()).String())
+		v.Add(verdicttext.RankEssential, "The file's rate was measured under other rules, so it confirms no fix until it is saved with a new rate.")
+		v.AddCode(verdicttext.RankLink, "Save it", replayOnSameStore(cmd, run.Name()).Flag("save", run.Name()).String())
 	case r.IsMeasurement && r.Before.Found > 0:
 		addBaseline(v, r)
-		v.AddCode(verdict.RankLink, "After the fix", again.String())
+		v.AddCode(verdicttext.RankLink, "After the fix", again.String())
 	case r.IsMeasurement && mayBeFailingBuild && other != nil:
-		v.Add(verdict.RankEssential, "No rate is kept, because the tries failed only in other ways.")
-		v.Add(verdict.RankEssential, "If that is the same bug, prove its fix with one of those runs. If it is another, fix that first.")
-		v.AddCode(verdict.RankLink, "Measure", seedsCommand(cmd, string(other.Dir)).String())
+		v.Add(verdicttext.RankEssential, "No rate is kept, because the tries failed only in other ways.")
+		v.Add(verdicttext.RankEssential, "If that is the same bug, prove its fix with one of those runs. If it is another, fix that first.")
+		v.AddCode(verdicttext.RankLink, "Measure", seedsCommand(cmd, string(other.Dir)).String())
 	case !hasCameBack && len(r.Unlisted()) > 0:
 		addKnownAdvice(v, cmd, run, r.Unlisted())
 	case r.IsMeasurement && r.Repeat != nil && r.Repeat.CameBack:
-		v.Add(verdict.RankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
+		v.Add(verdicttext.RankEssential, "No rate is kept until a fresh seed fails. Raise --budget, or shrink the run first.")
 	case conclusion.Status == checker.Unknown && r.IsOutdated(): // the reason gives the next step
 	case conclusion.Status == checker.Unknown && r.MayHideFailure():
-		v.Add(verdict.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
+		v.Add(verdicttext.RankEssential, "Fix the cause of those runs first, or measure the failing build on more seeds, with --seeds N.")
 	case conclusion.Status == checker.Unknown && r.LacksAttack():
-		v.Add(verdict.RankEssential, "If a step waits for something that has changed, adapt the schedule, and run the seeds with it again.")
+		v.Add(verdicttext.RankEssential, "If a step waits for something that has changed, adapt the schedule, and run the seeds with it again.")
 	case isInTheWay:
 	case r.Bug != "":
-		v.AddCode(verdict.RankLink, "See the bug", cmdline.Senkei("replay", r.Bug).String())
+		v.AddCode(verdicttext.RankLink, "See the bug", cmdline.Senkei("replay", r.Bug).String())
 	case r.IsMeasurement:
-		v.Add(verdict.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
-		v.AddCode(verdict.RankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
+		v.Add(verdicttext.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
+		v.AddCode(verdicttext.RankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
 	case conclusion.Status == checker.Unknown:
-		v.AddCode(verdict.RankLink, "Confirm", again.Args(strconv.Itoa(r.TriesAdvised())).String())
+		v.AddCode(verdicttext.RankLink, "Confirm", again.Args(strconv.Itoa(r.TriesAdvised())).String())
 	case run.Kind == recording.Simulated && run.Scenario == nil && f.save == "":
-		v.AddCode(verdict.RankLink, "Keep it", replayOnSameStore(cmd, run.Name()).Flag("save", "scenario.yaml").String())
+		v.AddCode(verdicttext.RankLink, "Keep it", replayOnSameStore(cmd, run.Name()).Flag("save", "scenario.yaml").String())
 	}
 	return v
 }
 
 // addBaseline gives the rate that a measurement has stored, and the terms of a confirmation.
-func addBaseline(v *verdict.Text, r *proof.Result) {
+func addBaseline(v *verdicttext.Text, r *proof.Result) {
 	needed := textfmt.Number(r.PassesNeeded()) + " passes"
 	if r.TriesNeeded() > r.PassesNeeded() {
 		needed = fmt.Sprintf("%s tries, with %s", textfmt.Number(r.TriesNeeded()), needed)
 	}
-	v.Add(verdict.RankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s.",
+	v.Add(verdicttext.RankEssential, "The run keeps its rate: %d of %d. To confirm a fix takes at least %s.",
 		r.Before.Found, r.Before.Total(), needed)
 
 	if r.OtherExample() != nil {
-		v.Add(verdict.RankEssential, "The other failures must go too, unless they are other bugs and --known FILE lists them.")
+		v.Add(verdicttext.RankEssential, "The other failures must go too, unless they are other bugs and --known FILE lists them.")
 	}
 }
 
@@ -238,7 +238,7 @@ const unlistedShownMax = 3
 
 // addKnownAdvice says how to go on if only other failures stand in the way of a confirmation. Senkei cannot tell whether
 // they are the same bug, so the user must decide.
-func addKnownAdvice(v *verdict.Text, cmd *cobra.Command, run *recording.Recording, unlisted []string) {
+func addKnownAdvice(v *verdicttext.Text, cmd *cobra.Command, run *recording.Recording, unlisted []string) {
 	again := replayOnSameStore(cmd, run.Name())
 	file := "known.txt"
 	if flag := cmd.Flags().Lookup("known"); flag != nil && flag.Changed {
@@ -247,25 +247,25 @@ func addKnownAdvice(v *verdict.Text, cmd *cobra.Command, run *recording.Recordin
 		again = again.Flag("known", file)
 	}
 
-	v.Add(verdict.RankEssential, "One bug may fail in several ways, so the fix may be incomplete.")
-	v.Add(verdict.RankEssential, "If this is another bug, copy its signature to %s, and run again.", file)
+	v.Add(verdicttext.RankEssential, "One bug may fail in several ways, so the fix may be incomplete.")
+	v.Add(verdicttext.RankEssential, "If this is another bug, copy its signature to %s, and run again.", file)
 	for i, line := range unlisted {
-		r := verdict.RankLink
+		r := verdicttext.RankLink
 		if i >= unlistedShownMax {
-			r = verdict.RankVerbose
+			r = verdicttext.RankVerbose
 		}
 		v.AddCode(r, signature.Label, line)
 	}
-	v.AddCode(verdict.RankLink, "Again", again.Flag("seeds", true).String())
+	v.AddCode(verdicttext.RankLink, "Again", again.Flag("seeds", true).String())
 }
 
-func addTrialNotes(v *verdict.Text, r *proof.Result) {
+func addTrialNotes(v *verdicttext.Text, r *proof.Result) {
 	for _, line := range slices.Concat(r.OtherFailures(), r.Doubts(), r.Warnings) {
 		v.Warn("%s", line)
 	}
 }
 
-func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdict.Text, r *proof.Result) error {
+func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdicttext.Text, r *proof.Result) error {
 	v.Print(f.out, cli.IsVerbose(cmd))
 	if !f.json {
 		return nil

@@ -12,7 +12,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/harness/report/junit"
 	"senkei/internal/base/textfmt"
@@ -68,13 +68,13 @@ func (f *Flags) faultSource() string {
 }
 
 // addSkippedSeeds says how to go on with the seeds for which the budget had no time.
-func addSkippedSeeds(v *verdict.Text, t *sweep.Totals, all sweep.Range) {
+func addSkippedSeeds(v *verdicttext.Text, t *sweep.Totals, all sweep.Range) {
 	switch {
 	case t.Skipped == 0:
 	case all.IsOpen:
-		v.Add(verdict.RankFigure, "To go on with other seeds, add --seeds %d-%d", t.Skipped, all.Last)
+		v.Add(verdicttext.RankFigure, "To go on with other seeds, add --seeds %d-%d", t.Skipped, all.Last)
 	default:
-		v.Add(verdict.RankEssential, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d", t.Skipped-1, t.Skipped, all.Last)
+		v.Add(verdicttext.RankEssential, "Time ran out after seed %d. To run more, choose them: --seeds %d-%d", t.Skipped-1, t.Skipped, all.Last)
 	}
 }
 
@@ -138,13 +138,13 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 	if runs == 0 {
 		outcomes = "none finished"
 	}
-	v := verdict.OfTally(&t.Tally, fmt.Sprintf("%s of %s: %s", textfmt.Count(runs, "run"), f.describeFaults(), outcomes))
+	v := verdicttext.OfTally(&t.Tally, fmt.Sprintf("%s of %s: %s", textfmt.Count(runs, "run"), f.describeFaults(), outcomes))
 	if ctx.Err() != nil && !t.IsComplete() {
 		exception := "even if a node had failed in them"
 		if f.System != "" {
 			exception = "unless their histories already showed a violation"
 		}
-		v.Add(verdict.RankEssential, "The runs that were under way are neither counted nor kept, %s.", exception)
+		v.Add(verdicttext.RankEssential, "The runs that were under way are neither counted nor kept, %s.", exception)
 	}
 	f.addTotals(v, t)
 	addSkippedSeeds(v, t, all)
@@ -152,13 +152,13 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 		AddCoverage(v, t.Marks.Missing())
 	}
 	if growth != nil {
-		v.Add(verdict.RankEssential, "Corpus: %d plans, %d new", growth.Before, growth.Added)
+		v.Add(verdicttext.RankEssential, "Corpus: %d plans, %d new", growth.Before, growth.Added)
 	}
 	v.AddGroups(&t.Tally, groups)
 	cli.AddJournalCommand(cmd, v, groups)
 	v.AddSkipped(f.virtual.Skip)
 	if designRuns > 0 && designRuns == t.Tally.Total().Violated {
-		v.Add(verdict.RankEssential, "If the design changed on purpose, update the design rules, "+
+		v.Add(verdicttext.RankEssential, "If the design changed on purpose, update the design rules, "+
 			"or leave them out with --rules safety,liveness.")
 	}
 	v.AddWarnings(&t.Tally)
@@ -167,9 +167,9 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 	return cmp.Or(failure, cli.FinishTally(cmd, &t.Tally, groups, f.virtual.Skip))
 }
 
-func (f *Flags) addTotals(v *verdict.Text, t *sweep.Totals) {
+func (f *Flags) addTotals(v *verdicttext.Text, t *sweep.Totals) {
 	if f.RuleClasses != 0 {
-		v.Add(verdict.RankEssential, "Rules checked: %s", f.RuleClasses)
+		v.Add(verdicttext.RankEssential, "Rules checked: %s", f.RuleClasses)
 	}
 	events := ""
 	if f.System == "" {
@@ -177,14 +177,14 @@ func (f *Flags) addTotals(v *verdict.Text, t *sweep.Totals) {
 	}
 	load := fmt.Sprintf("%s, %s succeeded", textfmt.Count(t.Counts.Operations, "operation"), textfmt.Number(t.Counts.OK))
 	if f.Workload == workloads.Program().Name {
-		load = verdict.NoHistoryText
+		load = verdicttext.NoHistoryText
 	}
-	v.Add(verdict.RankFigure, "%s%s; digest %016x", load, events, t.Digest)
+	v.Add(verdicttext.RankFigure, "%s%s; digest %016x", load, events, t.Digest)
 	impossible := ""
 	if t.Counts.GivenUp > 0 {
 		impossible = fmt.Sprintf("; %d could not be injected", t.Counts.GivenUp)
 	}
-	v.Add(verdict.RankVerbose, "Faults: %s%s", textfmt.FaultCounts(t.Counts.Faults), impossible)
+	v.Add(verdicttext.RankVerbose, "Faults: %s%s", textfmt.FaultCounts(t.Counts.Faults), impossible)
 }
 
 // formatDesignOnly counts the failures that broke only a design rule. The result is a suffix for the total number of
@@ -198,13 +198,13 @@ func formatDesignOnly(n int) string {
 
 // AddCoverage adds how many coverage marks the sweep reached, and names the missing ones. A coverage mark
 // is a rare situation that tests should reach at least once.
-func AddCoverage(v *verdict.Text, missing []marks.Mark) {
+func AddCoverage(v *verdicttext.Text, missing []marks.Mark) {
 	all := len(marks.All())
 	text := fmt.Sprintf("%d of %d coverage marks reached", all-len(missing), all)
 	if len(missing) > 0 {
 		text += ". Not reached: " + textfmt.JoinNames(missing, marks.Mark.String)
 	}
-	v.Add(verdict.RankVerbose, "%s", text)
+	v.Add(verdicttext.RankVerbose, "%s", text)
 }
 
 // junitCase returns a test case for the verdict of "senkei sim", with report as its details.
@@ -215,8 +215,8 @@ func (f *Flags) junitCase(t *tally.Tally, report string) junit.Case {
 
 // recordSweep reports the test cases of a sweep with the verdict v. The case for the whole sweep has all of v, so that
 // it names what was not tested.
-func (f *Flags) recordSweep(ctx context.Context, t *tally.Tally, groups []tally.Group, v *verdict.Text) {
+func (f *Flags) recordSweep(ctx context.Context, t *tally.Tally, groups []tally.Group, v *verdicttext.Text) {
 	whole := f.junitCase(t, v.String())
 	whole.Warnings = v.Warnings()
-	cli.RecordJUnit(ctx, tally.GroupCases(t, groups, whole, verdict.ExplainGroup)...)
+	cli.RecordJUnit(ctx, tally.GroupCases(t, groups, whole, verdicttext.ExplainGroup)...)
 }

@@ -14,7 +14,7 @@ import (
 	"senkei/checker"
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/cmd/senkei/internal/verdict"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
@@ -151,7 +151,7 @@ func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []str
 		summary = fmt.Sprintf("%d runs of %s: %s", runs, f.describeFaults(), totals.Tally.Total())
 	}
 
-	v := verdict.OfTally(&totals.Tally, summary)
+	v := verdicttext.OfTally(&totals.Tally, summary)
 	addSkippedSeeds(v, totals, all)
 	if v.Status == checker.Valid {
 		addScope(v, profile, s.Unchecked())
@@ -188,7 +188,7 @@ func (f *Flags) reportUserNodeFailure(
 	v.ListGroups(all, all.Groups())
 	defer v.Print(cli.TextOutput(cmd), cli.IsVerbose(cmd))
 	if !failure.CanBeKept {
-		v.AddCode(verdict.RankLink, "Reproduce", bySeed)
+		v.AddCode(verdicttext.RankLink, "Reproduce", bySeed)
 		return nil
 	}
 
@@ -196,7 +196,7 @@ func (f *Flags) reportUserNodeFailure(
 	switch {
 	case errors.Is(err, syscall.ENOSPC):
 		v.Warn("The disk is full, so this run was not kept.")
-		v.AddCode(verdict.RankLink, "Reproduce", bySeed)
+		v.AddCode(verdicttext.RankLink, "Reproduce", bySeed)
 	case err != nil:
 		return err
 	default:

@@ -1,6 +1,6 @@
-// Package verdict lays out the text with which a command ends: the verdict on a history, on a run or on many runs. It
+// Package verdicttext lays out the text with which a command ends: the verdict on a history, on a run or on many runs. It
 // decides no verdict.
-package verdict
+package verdicttext
 
 import (
 	"fmt"
