@@ -13,6 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/logline"
@@ -136,7 +138,7 @@ func (s *fragileStore) run(t *testing.T, test Test, f nemesis.Fault) (Dir, Resul
 	defer cancel()
 	parts := Parts{
 		Runtime: s, Workload: workloads.Register(), Schedule: nemesis.Schedule{{At: 2 * time.Second, For: time.Second, Fault: f}},
-		Progress: func(now Snapshot) {
+		Progress: func(now runner.Snapshot) {
 			if s.interruptAt > 0 && now.Elapsed >= s.interruptAt {
 				cancel()
 			}
@@ -187,7 +189,7 @@ func TestRuleForRecovery(t *testing.T) {
 		"interrupted":               {fragileStore{interruptAt: s}, unknown, checker.Interrupted},
 		"interrupted after an exit": {fragileStore{exitsAt: s / 2, interruptAt: s}, unknown, recovery.Exited},
 		"interrupted in a restart":  {fragileStore{hangsUntil: ever, interruptAt: 30 * s}, unknown, recovery.Exited},
-		"interrupted, read-only":    {fragileStore{readOnlyUntil: ever, interruptAt: 50 * s}, unknown, runHadProblems},
+		"interrupted, read-only":    {fragileStore{readOnlyUntil: ever, interruptAt: 50 * s}, unknown, record.RunHadProblems},
 	} {
 		for _, variant := range []string{"three nodes", "one node", "fail fast"} {
 			t.Run(name+"/"+variant, func(t *testing.T) {
@@ -205,7 +207,7 @@ func TestRuleForRecovery(t *testing.T) {
 					require.NoFileExists(t, dir.BugReport())
 				}
 				if store.hangsUntil == 0 {
-					require.Less(t, store.now, recoveryTimeout+10*s)
+					require.Less(t, store.now, record.DefaultRecoveryTime+10*s)
 				}
 			})
 		}
@@ -236,8 +238,8 @@ func TestOnlyANodeThatMayLackAFileOfItsProgramGetsAdvice(t *testing.T) {
 		require.NoError(t, err)
 		test, err := dir.ReadTest()
 		require.NoError(t, err)
-		isAdvice := func(n note) bool { return n.Text == store.ExitAdvice() }
-		require.Equal(t, want, slices.ContainsFunc(test.notes(), isAdvice), test.notes())
+		isAdvice := func(n record.Note) bool { return n.Text == store.ExitAdvice() }
+		require.Equal(t, want, slices.ContainsFunc(test.TypedNotes(), isAdvice), test.TypedNotes())
 	}
 }
 
@@ -279,7 +281,7 @@ func TestPausingACrashedNodeDoesNotStallTheRun(t *testing.T) {
 func TestAFullDiskIsNoViolation(t *testing.T) {
 	s := fragileStore{exitsUntil: time.Hour, log: "panic: write: no space left on device\n"}
 	_, r, err := s.run(t, fragileTest, killFragile)
-	require.ErrorIs(t, err, ErrDiskFull)
+	require.ErrorIs(t, err, runner.ErrDiskFull)
 	require.Equal(t, "unknown", r.Verdict, r.Reason)
 }
 

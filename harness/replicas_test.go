@@ -12,6 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/nemesis"
@@ -94,7 +95,7 @@ func TestEqualReplicasDoNotProlongARun(t *testing.T) {
 	_, r := s.run(t, nil)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 	require.Contains(t, r.Checks.Summary, "the replicas agree")
-	require.Less(t, s.now, 1500*time.Millisecond+soakTimeMin+time.Second/2, "the store's clock")
+	require.Less(t, s.now, 1500*time.Millisecond+soakTime+time.Second/2, "the store's clock")
 }
 
 func TestDivergedReplicasAreInvalidAndInTheReport(t *testing.T) {
@@ -116,7 +117,7 @@ func TestFailFastStopsWhenReplicasDiverge(t *testing.T) {
 
 func TestAStoreThatMayRollBackMayDifferForAWhile(t *testing.T) {
 	s := &replicatedStore{fake: newFake(), n3: divergesForAWhile}
-	_, r := s.run(t, func(t *Test) { t.Crash = KeepsAcknowledged })
+	_, r := s.run(t, func(t *Test) { t.Crash = record.KeepsAcknowledged })
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 }
 
@@ -179,10 +180,10 @@ func TestAnInterruptionHidesNoSilentReplica(t *testing.T) {
 		test.Nodes = s.Nodes()
 		dir := Dir(t.TempDir())
 		require.NoError(t, Run(ctx, test, Parts{Runtime: s, System: replicatedSystem{}, Workload: workloads.Register()}, dir))
-		test, err := dir.ReadTest()
+		ended, err := dir.ReadTest()
 		require.NoError(t, err)
-		require.True(t, test.Interrupted)
-		require.Len(t, test.Recovery.Unsettled, want)
+		require.True(t, ended.Interrupted)
+		require.Len(t, ended.Recovery.Unsettled, want)
 	}
 }
 
@@ -192,36 +193,4 @@ func TestAReplicaThatCannotBeComparedIsNoted(t *testing.T) {
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 	require.NotContains(t, r.Checks.Summary, "replicas")
 	require.Contains(t, r.Notes, "The state of n3 was not compared with another replica after the final reads.")
-}
-
-func TestFaultsThatExcuseReplicas(t *testing.T) {
-	n3 := nemesis.Targets{Names: []history.NodeID{"n3"}}
-	nodes := []history.NodeID{"n1", "n3"}
-	diverged, stuck := &replicas.Comparison{Nodes: nodes}, &replicas.Comparison{Nodes: nodes, Within: time.Second}
-	for i := range uint64(9) {
-		s := replicas.Sample{At: time.Duration(i+2) * time.Second, Node: "n1", Index: i + 1, Hash: "a", Final: true}
-		diverged.Add(s)
-		stuck.Add(s)
-		s.Node, s.Hash = "n3", "b"
-		diverged.Add(s)
-		s.Index, s.Hash = 1, "a"
-		stuck.Add(s)
-	}
-	for _, row := range []struct {
-		fault           nemesis.Fault
-		diverged, stuck checker.Status
-	}{
-		{nemesis.Kill{Targets: n3}, checker.Invalid, checker.Invalid},
-		{nemesis.Disk{Targets: n3, Trouble: cluster.DiskSlow}, checker.Invalid, checker.Invalid},
-		{nemesis.Disk{Targets: n3, Trouble: cluster.DiskFull}, checker.Invalid, checker.Unknown},
-		{nemesis.Disk{Targets: n3, Trouble: cluster.DiskRotten}, checker.Unknown, checker.Unknown},
-		{nemesis.Restart{Targets: n3, Version: cluster.New}, checker.Unknown, checker.Unknown},
-	} {
-		p := replicaProperty{test: Test{Ended: time.Now(), Healed: 1}, applied: nemesis.Schedule{{Fault: row.fault}}}
-		faults := []history.Span{{Kind: row.fault.Kind(), Start: time.Second}}
-		p.comparison = diverged
-		require.Equal(t, row.diverged, p.Scan(nil, faults).Status, "%+v", row.fault)
-		p.comparison = stuck
-		require.Equal(t, row.stuck, p.Scan(nil, faults).Status, "%+v", row.fault)
-	}
 }

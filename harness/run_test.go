@@ -18,6 +18,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/errmark"
@@ -73,8 +74,10 @@ func (f *fake) Start(context.Context, cluster.System, history.Object, []history.
 }
 
 func (f *fake) Nodes() []history.NodeID { return []history.NodeID{"n1", "n2", "n3"} }
-func (f *fake) Now() time.Duration      { return f.now }
-func (f *fake) Close() error            { return f.closing }
+
+func (f *fake) Now() time.Duration { return f.now }
+
+func (f *fake) Close() error { return f.closing }
 
 func (f *fake) Invoke(p history.Process, n history.NodeID, in history.Input) {
 	c := cluster.Completion{Process: p}
@@ -175,13 +178,13 @@ func TestInterruptedRunKeepsFaultAndLogs(t *testing.T) {
 	test := Test{Name: "fake", Nodes: f.Nodes(), Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 200, Time: Duration(time.Minute), Seed: 1}
 	require.NoError(t, Run(ctx, test, Parts{
 		Runtime: f, Workload: workloads.Register(), Schedule: nemesis.Schedule{killLeader(time.Second, 30*time.Second)},
-		Progress: func(s Snapshot) {
+		Progress: func(s runner.Snapshot) {
 			if s.Elapsed > 5*time.Second {
 				cancel()
 			}
 		},
 	}, dir))
-	text, err := os.ReadFile(dir.files().Schedule())
+	text, err := os.ReadFile(dir.Files().Schedule())
 	require.NoError(t, err)
 	require.Contains(t, string(text), "[n1]")
 	log, err := os.ReadFile(filepath.Join(dir.NodeLogs(), "n2.log"))
@@ -290,7 +293,7 @@ func TestSlowPhaseReportsItsWait(t *testing.T) {
 	awaited := map[string]string{}
 	require.NoError(t, Run(t.Context(), test, Parts{
 		Runtime: f, Workload: workloads.Register(), Schedule: nemesis.Schedule{kill},
-		Progress: func(s Snapshot) {
+		Progress: func(s runner.Snapshot) {
 			if s.Awaits != "" {
 				awaited[s.Phase] = s.Awaits
 			}
@@ -375,7 +378,7 @@ func TestAStoreWithoutLeadersCanBeValid(t *testing.T) {
 func TestEachNodeIsReadAtTheEnd(t *testing.T) {
 	test := Test{Time: Duration(2 * time.Second)}
 	dir := drive(t, t.Context(), &detachableFake{fake: newFake(), forgetsAt: forever}, test, Parts{}, nil)
-	h, err := dir.readHistory()
+	h, err := readHistory(dir)
 	require.NoError(t, err)
 	last := h.Ops[len(h.Ops)-1].In.Key
 	asked := map[history.NodeID]bool{}
@@ -548,6 +551,6 @@ func TestRunIsExtendedForLateFault(t *testing.T) {
 	require.Equal(t, map[string]int{"kill": 1, "pause": 1}, r.Faults)
 }
 
-func (d Dir) readHistory() (history.History, error) {
+func readHistory(d Dir) (history.History, error) {
 	return formats.All().ReadFile(d.History(), formats.Options{Format: "jsonl"})
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/sim/simulation"
 	"senkei/internal/sim/trial"
 	"senkei/machine"
@@ -112,7 +112,7 @@ func newTrial(node machine.New, o Options) (*trial.Trial, error) {
 	}
 	if asked := os.Getenv("SENKEI_SEEDS"); asked != "" {
 		var ok bool
-		s.First, s.Last, ok = harness.ParseSeeds(asked)
+		s.First, s.Last, ok = cmdline.ParseSeeds(asked)
 		if !ok {
 			return nil, fmt.Errorf("SENKEI_SEEDS=%q: write one number, or two such as 1-10000", asked)
 		}

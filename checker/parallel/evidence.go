@@ -12,23 +12,11 @@ import (
 	"senkei/history/txn"
 )
 
-// Counts holds the number of operations with each outcome.
-//
-// Callers convert it to loop.Counts for result.json, so the two structs must have the same fields in the same order.
-type Counts struct {
-	OK      int `json:"ok"`
-	Failed  int `json:"fail"`
-	Unknown int `json:"info"`
-}
-
-// Total is the number of all operations.
-func (c Counts) Total() int { return c.OK + c.Failed + c.Unknown }
-
 // Evidence tracks whether a history could have shown a violation. If the database was down all the time, for
 // example, the history satisfies every property trivially. [Evidence.DowngradeIfVacuous] turns such a verdict
 // into Unknown. This is the one rule for files, runs and certificates.
 type Evidence struct {
-	Counts Counts
+	Counts history.Counts
 	// MayHardlyServe accepts a history with very few successes. The simulator's faults are meant to be that
 	// harsh, and its own rules decide whether the store served when it had to.
 	MayHardlyServe bool

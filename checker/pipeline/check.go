@@ -67,7 +67,7 @@ type Result struct {
 	*Input
 	Verdict  checker.Verdict
 	Model    string // the name of the model, or of the kind of transactions
-	Counts   parallel.Counts
+	Counts   history.Counts
 	Duration time.Duration // the history's duration; 0 if it was read only into Input.Transactions
 	// Levels is set if transactions were judged by isolation levels.
 	Levels *isolation.Result

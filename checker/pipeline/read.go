@@ -246,7 +246,7 @@ const heldBytesPerOp = 400
 // canHold reports whether a history with the given operation counts would fit within the memory limit. Call
 // it before loading or copying a history. The operations are allocated all at once, so parallel.GuardMemory
 // would notice the excess too late.
-func canHold(counts parallel.Counts, lim checker.Limits) bool {
+func canHold(counts history.Counts, lim checker.Limits) bool {
 	return int64(counts.Total())*heldBytesPerOp <= cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 }
 

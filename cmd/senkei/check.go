@@ -132,7 +132,7 @@ func (f checkFlags) checkRun(cmd *cobra.Command, dir harness.Dir) (runcommand.Ch
 			"Omit --model, --report, --format, --keyed, --gaps, --order, --time-unit, --columns, "+
 			"--map, --ignore, --unpack-ratio and --initial, which are for history files", dir)
 	}
-	return f.CheckRun(cmd.Context(), cmd.ErrOrStderr(), dir, f.workload, harness.Output(f.certificate))
+	return f.CheckRun(cmd.Context(), cmd.ErrOrStderr(), dir, f.workload, output.File(f.certificate))
 }
 
 // request validates the flags, and converts them into the argument of pipeline.Check.

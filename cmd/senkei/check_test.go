@@ -14,6 +14,8 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
 	"senkei/internal/maelstrom/workload"
@@ -109,7 +111,7 @@ func TestNoteOnARunIsInEveryRendering(t *testing.T) {
 	test, err := dir.ReadTest()
 	require.NoError(t, err)
 	test.Promise = "It promises linearizability."
-	require.NoError(t, harness.WriteJSON(filepath.Join(string(dir), "test.json"), test))
+	require.NoError(t, rundir.WriteJSON(filepath.Join(string(dir), "test.json"), test))
 	history, err := os.ReadFile(dir.History())
 	require.NoError(t, err)
 	history = append(history, `{"process":999,"type":"invoke","f":"read","key":"k1","time":9000000000}
@@ -173,7 +175,7 @@ func TestAVerdictSaysWhoChecked(t *testing.T) {
 		"checked by Porcupine alone")
 
 	_, out, _ := senkei("check", latest, "--json")
-	var result struct{ Porcupine harness.SecondOpinion }
+	var result struct{ Porcupine record.SecondOpinion }
 	require.NoError(t, json.Unmarshal([]byte(out), &result))
 	require.Equal(t, 2, result.Porcupine.Accepted)
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/compose"
 	"senkei/internal/run/usage"
@@ -19,7 +19,7 @@ const composeReset = "docker compose down -v"
 
 func composeCommand() *cobra.Command {
 	var nodes int
-	file := harness.Output{Flag: "--output", Mark: compose.Mark}
+	file := output.File{Flag: "--output", Mark: compose.Mark}
 	cmd := &cobra.Command{
 		Use:   "compose",
 		Short: "Write a docker-compose.yml for a cluster of the reference store",

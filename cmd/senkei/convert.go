@@ -11,9 +11,9 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
 	"senkei/history"
 	"senkei/history/formats"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/convert"
 	"senkei/internal/run/usage"
@@ -25,7 +25,7 @@ import (
 func convertCommand() *cobra.Command {
 	var from historyFlags
 	var to string
-	out := harness.Output{Flag: "--output"}
+	out := output.File{Flag: "--output"}
 	cmd := &cobra.Command{
 		Use:   "convert RUN|FILE",
 		Short: "Write a history file in another format",

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/binaries"
 )
 
@@ -49,7 +49,7 @@ func setDemoDefaults(flags *pflag.FlagSet) error {
 		"clients":    "20",
 		"op-timeout": "500ms",
 	}
-	if flags.Lookup("runtime").Value.String() == harness.Simulated {
+	if flags.Lookup("runtime").Value.String() == record.Simulated {
 		delete(defaults, "fail-fast") // a simulation cannot stop early
 		delete(defaults, "discard")
 	}

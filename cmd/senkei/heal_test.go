@@ -19,6 +19,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/internal/base/testscope"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/dev/testprogram"
@@ -64,7 +65,7 @@ func TestHealTakesARunsFolder(t *testing.T) {
 		ended := pid + "@" + machine
 		require.NoError(t, os.WriteFile(filepath.Join(left.Path, ".owner"), []byte(ended+" "+left.Run), 0o600))
 		folder := harness.Dir(t.TempDir())
-		require.NoError(t, folder.WriteTest(harness.Test{Started: started, Owner: ended}))
+		require.NoError(t, folder.WriteTest(record.Record{Test: harness.Test{Started: started, Provenance: record.Provenance{Owner: ended}}}))
 		return folder, left
 	}
 	folder, left := leave("99999998")

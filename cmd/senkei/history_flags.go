@@ -68,7 +68,7 @@ func (flags historyFlags) anySet() bool {
 	return setsFormat || setsTimes || setsMeaning || relaxes
 }
 
-// locate resolves a command-line argument to a history file; see harness.Locate. isRun is true if the
+// locate resolves a command-line argument to a history file; see rundir.Locate. isRun is true if the
 // argument names the directory of a recorded run. The name "-" means standard input.
 //
 // It refuses a run that has lost a part of its history, because the rest may well be valid.
@@ -77,7 +77,7 @@ func locate(name string) (file string, isRun bool, err error) {
 		return name, false, nil
 	}
 
-	file, isRun, err = harness.Locate(name)
+	file, isRun, err = rundir.Locate(name)
 	if !isRun {
 		return file, false, err
 	}

@@ -35,8 +35,8 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/help"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
 	"senkei/harness/record/rundir"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/gocmd"
@@ -117,7 +117,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case isDamagedInput(err), errors.Is(err, gocmd.ErrNotInstalled), errors.Is(err, dockerapi.ErrImageUnavailable):
 		printError("")
 		return cli.ExitUsage
-	case errors.Is(err, harness.ErrDiskFull), errors.Is(err, syscall.ENOSPC):
+	case errors.Is(err, runner.ErrDiskFull), errors.Is(err, syscall.ENOSPC):
 		fmt.Fprintf(stderr, "senkei: %v\n", err)
 		return cli.ExitDiskFull
 	default:

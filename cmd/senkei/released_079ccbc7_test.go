@@ -13,6 +13,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
 	"senkei/harness/verdict/signature"
 	"senkei/history"
@@ -41,7 +42,7 @@ func requireSameScenario(t *testing.T, release string) {
 	require.Equal(t, "durability: missing writes, across a power cut", s.Failure)
 	// The earlier releases did not count the firings.
 	fired := map[string]string{"1079166e": "1.1=10", "2f1d6f80": "1.1=10", "fe179104": "1.1=10"}
-	require.Equal(t, harness.Replays{Tries: 10, Found: 10, Fired: fired[release]}, s.Before)
+	require.Equal(t, record.Replays{Tries: 10, Found: 10, Fired: fired[release]}, s.Before)
 	require.Equal(t, "5s with power", s.String())
 	require.Equal(t, []string{"defect=unsynced"}, s.Test.Set)
 	require.FileExists(t, s.Test.System)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/matrix"
 )
@@ -94,10 +94,10 @@ func TestFirstReleaseDrainCertificateVerifies(t *testing.T) {
 }
 
 func TestFirstReleaseCampaignAndMatrixAreRead(t *testing.T) {
-	c, err := harness.ReadFile("../../internal/dev/released/campaign.yaml", campaign.Read)
+	c, err := rundir.ReadFile("../../internal/dev/released/campaign.yaml", campaign.Read)
 	require.NoError(t, err)
 	require.Len(t, c.Shards(), 10)
-	m, err := harness.ReadFile("../../internal/dev/released/matrix.yaml", matrix.Read)
+	m, err := rundir.ReadFile("../../internal/dev/released/matrix.yaml", matrix.Read)
 	require.NoError(t, err)
 	require.NoError(t, m.Validate())
 	require.Len(t, m.Cells(), 12)

@@ -9,6 +9,8 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
 	"senkei/internal/sim/simulation"
 )
 
@@ -33,7 +35,7 @@ func TestAnotherVersionsRateConfirmsNoFixOfAPlan(t *testing.T) {
 	const fix = "--node=python3 first.py"
 
 	requireExit(t, cli.ExitUnknown, "replay", "lost", fix, "--seeds")
-	require.Equal(t, 10, readJSON[harness.Replays](t, "lost/replays.json").Found)
+	require.Equal(t, 10, readJSON[record.Replays](t, "lost/replays.json").Found)
 
 	requireExit(t, cli.ExitInvalid, "replay", "lost", "--seeds")
 	require.Contains(t, requireExit(t, 0, "replay", "lost", fix, "--seeds"), "the fix is confirmed")
@@ -50,14 +52,14 @@ func TestAPlanThatMissesItsBuiltInBugIsUnknown(t *testing.T) {
 	}
 	requireExit(t, cli.ExitInvalid, "replay", "vote-forgotten-on-restart", results)
 	failed := latest()
-	require.NoError(t, harness.Dir(failed).WriteReplays(harness.Replays{Tries: 10, Found: 10}))
+	require.NoError(t, harness.Dir(failed).WriteReplays(record.Replays{Tries: 10, Found: 10}))
 
 	// A plan without faults stands for one whose faults no longer hit.
 	requireExit(t, 0, "replay", "1", "--profile=calm", results)
 	path := filepath.Join(failed, "failure.json")
 	failure := readFailure(t, path)
 	failure.Plan = readJSON[simulation.Failure](t, filepath.Join(latest(), "plan.json")).Plan
-	require.NoError(t, harness.WriteJSON(path, failure))
+	require.NoError(t, rundir.WriteJSON(path, failure))
 
 	require.Contains(t, requireExit(t, cli.ExitUnknown, "replay", failed, results), "still built in")
 	require.Contains(t, requireExit(t, cli.ExitUnknown, "replay", failed, results, "--seeds=10"), "still built in")

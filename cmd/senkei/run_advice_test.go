@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 )
 
 var advisedDefaultRun = regexp.MustCompile(`(?m)^Try more: +senkei (run .*--profile=default.*)$`)
@@ -36,6 +37,6 @@ func TestTheAdvisedSearchKeepsTheFolderOfResults(t *testing.T) {
 		cmd := &cobra.Command{Use: "senkei"}
 		cmd.Flags().String("results", "", "")
 		require.NoError(t, cmd.Flags().Set("results", "elsewhere"))
-		require.Regexp(t, "^senkei "+search+" .*--results=elsewhere", nextTest(cmd, harness.Test{Runtime: runtime}))
+		require.Regexp(t, "^senkei "+search+" .*--results=elsewhere", nextTest(cmd, record.Record{Test: harness.Test{Runtime: runtime}}))
 	}
 }

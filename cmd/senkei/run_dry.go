@@ -14,6 +14,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
@@ -261,5 +262,5 @@ func printPlanJSON(out io.Writer, p runsetup.Preview) error {
 			plan.Steps = append(plan.Steps, step)
 		}
 	}
-	return harness.EncodeJSON(terminal.AsCode(out), plan)
+	return rundir.EncodeJSON(terminal.AsCode(out), plan)
 }

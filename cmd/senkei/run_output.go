@@ -13,6 +13,8 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/untested"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
@@ -101,13 +103,13 @@ func (p runPrinter) KeyPrefix(prefix string) {
 
 func (p runPrinter) Startup(line string) { p.meter.PrintPermanent("  " + line) }
 
-func (p runPrinter) Snapshot(s harness.Snapshot) { p.meter.Show(s) }
+func (p runPrinter) Snapshot(s runner.Snapshot) { p.meter.Show(s) }
 
 func (p runPrinter) Finished(int64) { p.meter.Erase() }
 
 // nextTest returns the command that would test most after the valid run of t. That is the recommended remedy of the gravest
 // omission, or else a search.
-func nextTest(cmd *cobra.Command, t harness.Test) string {
+func nextTest(cmd *cobra.Command, t record.Record) string {
 	for _, o := range t.NotTested {
 		if o.Recommended {
 			return runcommand.CommandWith(cmd.Flags(), o.Flags)

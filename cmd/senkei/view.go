@@ -15,8 +15,10 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/harness/report"
 	"senkei/harness/report/junit"
+	"senkei/harness/verdict"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/runcommand"
@@ -57,7 +59,7 @@ the --junit file of a command, such as a whole hunt.`,
 				return err
 			}
 			if markdown {
-				text, err := result.Markdown(run)
+				text, err := verdict.Markdown(result.Result, run)
 				if err != nil {
 					return err
 				}
@@ -95,7 +97,7 @@ func printJUnitSummary(cmd *cobra.Command, path string, markdown bool) error {
 	if !markdown {
 		return usage.Errorf("%s is a JUnit file; `%s` summarizes it", path, cmdline.Senkei("view", "--markdown", path))
 	}
-	suite, err := harness.ReadFile(path, junit.Read)
+	suite, err := rundir.ReadFile(path, junit.Read)
 	if err != nil {
 		return usage.Wrap(err)
 	}

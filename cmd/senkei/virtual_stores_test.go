@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/gosim/launch"
 )
 
@@ -103,7 +104,7 @@ func TestARunOfAnotherArchitectureSaysSo(t *testing.T) {
 
 	record.Machine.Arch = map[string]string{"amd64": "arm64", "arm64": "amd64"}[record.Machine.Arch]
 	record.Build = "another"
-	require.NoError(t, harness.WriteJSON(dir.Simulation(), record))
+	require.NoError(t, rundir.WriteJSON(dir.Simulation(), record))
 	machines := fmt.Sprintf("the run was recorded on %v, and this machine is %v.", record.Machine, launch.ThisMachine())
 	warning, cause := "may run differently here: "+machines, "The machine may be the cause: "+machines
 	run := func(code int, command string, flags ...string) string {
@@ -120,7 +121,7 @@ func TestARunOfAnotherArchitectureSaysSo(t *testing.T) {
 	require.NotContains(t, out, cause)
 
 	record.Digest = "another"
-	require.NoError(t, harness.WriteJSON(dir.Simulation(), record))
+	require.NoError(t, rundir.WriteJSON(dir.Simulation(), record))
 	require.Contains(t, run(1, "replay"), cause)
 	require.Contains(t, run(0, "why", "--budget=1h"), "ran differently, but failed in the same way")
 	run(1, "shrink", "--runs=1")

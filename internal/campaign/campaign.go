@@ -12,7 +12,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
-	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/schema"
 	"senkei/internal/campaign/matrix"
 )
@@ -167,7 +167,7 @@ func (c Campaign) Validate() error {
 }
 
 func (s Simulation) validate() error {
-	first, last, ok := harness.ParseSeeds(s.Seeds)
+	first, last, ok := cmdline.ParseSeeds(s.Seeds)
 	switch {
 	case s.Profile == "":
 		return errors.New("it names no profile, such as swarm")

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/campaign/matrix"
 )
 
@@ -94,7 +94,7 @@ func (s Simulation) shardCount() int { return max(1, s.Shards) }
 
 // Range returns the first and the last seed of the simulation. It panics if s.Seeds is malformed.
 func (s Simulation) Range() (first, last uint64) {
-	first, last, ok := harness.ParseSeeds(s.Seeds)
+	first, last, ok := cmdline.ParseSeeds(s.Seeds)
 	if !ok {
 		panic(fmt.Sprintf("campaign: seeds %q of what is not valid", s.Seeds))
 	}

@@ -6,6 +6,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/internal/run/usage"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -22,7 +23,7 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 		return err
 	}
 
-	h.isCrashStop = t.Crash == harness.CrashStop
+	h.isCrashStop = t.Crash == record.CrashStop
 	if h.IsSimulated() {
 		// The seeds choose the workloads and the sizes, so each scene is one attack.
 		h.attacks = orderedAttacks(supported[:1], h.Setup.NodeCount, false, nil)
@@ -163,4 +164,4 @@ func (h *Hunt) ruleOut(matches func(*Attack) bool, reason string) {
 const unusedDisksReason = "the nodes write nothing to their data folder"
 
 // hasUnusedDisks reports whether the recorded run t showed that no fault of a disk can affect the store.
-func hasUnusedDisks(t harness.Test) bool { return len(t.DisksUnused) > 0 && len(t.DiskCalls) == 0 }
+func hasUnusedDisks(t record.Record) bool { return len(t.DisksUnused) > 0 && len(t.DiskCalls) == 0 }

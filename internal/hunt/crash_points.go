@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/internal/run/runsetup"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -52,7 +52,7 @@ func (c *diskCall) rank() int {
 
 // learnCrashPoints takes in the disk calls of a recorded run, which played the attack "first" and applied the given
 // faults. It then replaces the crash points that have not been tried.
-func (h *liveHunt) learnCrashPoints(first *Attack, recorded harness.Test, applied nemesis.Schedule) {
+func (h *liveHunt) learnCrashPoints(first *Attack, recorded record.Record, applied nemesis.Schedule) {
 	known := h.diskCalls[first.Nodes]
 	restarts := countRestarts(applied)
 	for _, c := range recorded.DiskCalls {
@@ -62,13 +62,13 @@ func (h *liveHunt) learnCrashPoints(first *Attack, recorded harness.Test, applie
 		case i >= 0:
 			// The call may recur only with this run's settings.
 			if !known[i].recurs() && surplus >= recurringCalls {
-				known[i].chosen = runsetup.ChoicesOf(recorded)
+				known[i].chosen = runsetup.ChoicesOf(recorded.Test)
 			}
 			known[i].Count = max(known[i].Count, c.Count)
 			known[i].surplus = max(known[i].surplus, surplus)
 		case len(known) < diskCallsMax && !truncatesLeftovers(c, recorded.DiskCalls):
 			known = append(known, &diskCall{
-				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: runsetup.ChoicesOf(recorded), requests: requestsOf(applied),
+				DiskCallCount: c, seenIn: first, surplus: surplus, chosen: runsetup.ChoicesOf(recorded.Test), requests: requestsOf(applied),
 			})
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -25,7 +25,7 @@ func renames(files string, count int) cluster.DiskCallCount {
 func learn(h *liveHunt, calls ...cluster.DiskCallCount) {
 	all := nemesis.Targets{Names: []history.NodeID{"n1", "n2", "n3"}}
 	applied := nemesis.Schedule{{Fault: nemesis.Kill{Targets: all}}, {Fault: nemesis.Pause{Targets: all}}}
-	h.learnCrashPoints(h.attacks[0], harness.Test{DiskCalls: calls}, applied)
+	h.learnCrashPoints(h.attacks[0], record.Record{Outcome: record.Outcome{DiskCalls: calls}}, applied)
 }
 
 func untried(h *liveHunt, s stage) []*Attack {
@@ -85,7 +85,10 @@ func TestACrashPointRepeatsTheRequestAndTheSettingsThatShowedItsCall(t *testing.
 	f.describe(t, maintenanceAndChoices)
 	h := f.listed(t)
 	requests := untried(h, maintenance)
-	recorded := harness.Test{DiskCalls: []cluster.DiskCallCount{renames("db.tmp", 1)}, Chosen: []string{"--set=bug=b"}}
+	recorded := record.Record{
+		Test:    record.Test{Chosen: []string{"--set=bug=b"}},
+		Outcome: record.Outcome{DiskCalls: []cluster.DiskCallCount{renames("db.tmp", 1)}},
+	}
 	profile := nemesis.Profile{Nodes: h.System.Nodes(3), Kinds: systems.FaultKinds(h.System)}
 	applied, err := scenes.Script(rand.New(rand.NewPCG(1, 1)), profile, names(requests)...)
 	require.NoError(t, err)

@@ -20,6 +20,8 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/experiment"
@@ -43,7 +45,7 @@ var (
 type fakeRun struct {
 	// What the hunt asks for.
 	number    int
-	test      harness.Test
+	test      record.Record
 	schedule  nemesis.Schedule
 	scenes    []string // each once
 	disks     bool
@@ -202,7 +204,7 @@ func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, er
 // begin is the store of the fake runner.
 func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 	r := &fakeRun{
-		number: int(spec.Test.Seed-f.Setup.Seed) + 1, test: spec.Test, schedule: spec.Faults, disks: spec.Disks,
+		number: int(spec.Test.Seed-f.Setup.Seed) + 1, test: record.Record{Test: spec.Test}, schedule: spec.Faults, disks: spec.Disks,
 		startTime: time.Second, rate: 1000, killed: "n1", sceneTime: 5 * time.Second, result: harness.Result{Checks: passed},
 	}
 	for _, step := range r.schedule {
@@ -266,7 +268,7 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 	hasTime := func() bool { return ctx.Err() == nil && time.Since(began) < time.Duration(r.test.Time) }
 	serve := func(d time.Duration) {
 		for end := time.Now().Add(d); time.Now().Before(end) && sleep(ctx, time.Second); {
-			snapshot := harness.Snapshot{Elapsed: time.Since(began), Violations: r.violations}
+			snapshot := runner.Snapshot{Elapsed: time.Since(began), Violations: r.violations}
 			snapshot.Counts.OK = r.rate * int(snapshot.Elapsed.Seconds())
 			o.Snapshot(snapshot)
 		}
@@ -298,7 +300,7 @@ func (r *fakeRun) play(ctx context.Context, dir harness.Dir, o experiment.Observ
 }
 
 // writeRun writes the files of a run that applied one kill.
-func writeRun(dir harness.Dir, t harness.Test, killed string) error {
+func writeRun(dir harness.Dir, t record.Record, killed string) error {
 	test, err := json.Marshal(t)
 	return cmp.Or(
 		err,

@@ -17,6 +17,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/experiment"
@@ -62,7 +63,7 @@ type Hunt struct {
 	offers cluster.Offers // of the runtime
 	// canSimulate is set if the hunt is on real nodes, and this machine could simulate the store's power cuts.
 	canSimulate bool
-	// isCrashStop is set if the store promises only [harness.CrashStop].
+	// isCrashStop is set if the store promises only [record.CrashStop].
 	isCrashStop bool
 	attacks     []*Attack
 	loop        experiment.Loop // owns the budget
@@ -89,8 +90,8 @@ type Hunt struct {
 // New finds the store, and completes the settings. It returns a usage error if one is wrong.
 func New(ctx context.Context, s Settings) (*Hunt, error) {
 	setup := &s.Setup
-	if setup.Runtime == harness.Simulated { // a hunt simulates whole programs, also those of the reference store
-		setup.Runtime = harness.Virtual
+	if setup.Runtime == record.Simulated { // a hunt simulates whole programs, also those of the reference store
+		setup.Runtime = record.Virtual
 	}
 	sys, err := setup.ResolveSystem(ctx)
 	if err != nil {
@@ -105,7 +106,7 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 	}
 
 	budgetMin := liveBudgetMin
-	if setup.Runtime == harness.Virtual {
+	if setup.Runtime == record.Virtual {
 		budgetMin = simulatedBudgetMin
 	}
 	budgetErr := usage.CheckRange("--budget", time.Duration(setup.Time), budgetMin, budgetMax)
@@ -124,7 +125,7 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 }
 
 // IsSimulated reports whether the hunt runs on virtual time.
-func (h *Hunt) IsSimulated() bool { return h.Setup.Runtime == harness.Virtual }
+func (h *Hunt) IsSimulated() bool { return h.Setup.Runtime == record.Virtual }
 
 // Budget returns the time for the whole hunt.
 func (h *Hunt) Budget() time.Duration { return time.Duration(h.Setup.Time) }

@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 )
 
@@ -156,7 +157,7 @@ func TestAViolationThatOnlyPOSIXAllowsIsSetAside(t *testing.T) {
 	f := newFakeHunt(t, inRuns(breaksJournalOrder, 1))
 	o := f.run(t)
 	require.Equal(t, checker.Invalid, o.Status)
-	require.Equal(t, harness.JournalDisk, f.runs[1].test.Disk)
+	require.Equal(t, record.JournalDisk, f.runs[1].test.Disk)
 	require.Equal(t, openings, f.runs[1].scenes)
 	require.Equal(t, len(f.runs)-1, o.JournalRuns)
 }
@@ -166,7 +167,7 @@ func TestAHuntLeadsWithAFailureThatRealDisksAllow(t *testing.T) {
 		switch {
 		case r.number <= 2: // both are under way when the first fails
 			breaksJournalOrder(r)
-		case r.test.Disk == harness.JournalDisk:
+		case r.test.Disk == record.JournalDisk:
 			r.sceneTime = time.Minute
 			losesWrites(r)
 		}
@@ -178,7 +179,7 @@ func TestAHuntLeadsWithAFailureThatRealDisksAllow(t *testing.T) {
 
 func TestAHuntKeepsTheDisksThatTheUserChose(t *testing.T) {
 	f := newFakeHunt(t, breaksJournalOrder)
-	f.Setup.Disk = harness.PosixDisk
+	f.Setup.Disk = record.PosixDisk
 	require.Equal(t, checker.Invalid, f.run(t).Status)
 	require.Len(t, f.runs, 1)
 }

@@ -3,7 +3,8 @@ package hunt
 import (
 	"fmt"
 
-	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict/signature"
 )
 
 // phase says what the violations so far mean for the hunt.
@@ -28,7 +29,7 @@ const (
 func (p phase) String() string { return [...]string{"searching", "searching on a journal", "found"}[p] }
 
 // noteViolation advances the phase after a run with a new violation. It reports whether the violation was set aside.
-func (h *Hunt) noteViolation(failures harness.Failures) (isSetAside bool) {
+func (h *Hunt) noteViolation(failures signature.Failures) (isSetAside bool) {
 	if h.KeepGoing || h.phase == found { // seeds that were under way are still counted
 		return false
 	}
@@ -49,7 +50,7 @@ func (h *Hunt) becomeSearchingOnJournal() {
 		panic(illegalTransition("the hunt", h.phase, searchingOnJournal))
 	}
 	h.phase = searchingOnJournal
-	h.disk = harness.JournalDisk
+	h.disk = record.JournalDisk
 	h.Progress("only POSIX allows that violation, so the hunt goes on with --disk journal")
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 )
@@ -15,7 +16,7 @@ const replayTail = 5 * time.Second
 
 // recordReplay adds the command that repeats the run in dir to its test, and returns that test. The command takes the
 // faults as they happened, so it is known only after the run.
-func (h *Hunt) recordReplay(dir harness.Dir) (harness.Test, error) {
+func (h *Hunt) recordReplay(dir harness.Dir) (record.Record, error) {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return t, err

@@ -8,6 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/experiment"
 )
 
@@ -34,7 +35,7 @@ type run struct {
 	err     error // of the runner
 	stopped bool  // the hunt ended the run, for a reason outside it
 	dir     harness.Dir
-	test    harness.Test // as recorded
+	test    record.Record // as recorded
 	result  harness.Result
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -31,7 +32,7 @@ func (h *Hunt) schedule(t harness.Test, attacks []*Attack, snapshotTime time.Dur
 	profile := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: h.offers, Hold: time.Duration(t.Hold), Skip: t.Skip,
 		CrashStop: h.isCrashStop, MajorityServes: t.MajorityServes, Recover: t.RecoveryTime(),
-		KeepsNothing: t.Crash == harness.KeepsNothing, OpTimeout: time.Duration(t.OpTimeout),
+		KeepsNothing: t.Crash == record.KeepsNothing, OpTimeout: time.Duration(t.OpTimeout),
 	}
 	var s nemesis.Schedule
 	for i, a := range attacks {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
@@ -128,7 +129,7 @@ func (h *Hunt) recordSeed(ctx context.Context, r *seedsearch.SeedRun) error {
 }
 
 // recordScenes updates the status of the attacks that a simulated run happened to play.
-func (h *Hunt) recordScenes(recorded harness.Test, result harness.Result) {
+func (h *Hunt) recordScenes(recorded record.Record, result harness.Result) {
 	outcome := tally.OutcomeOf(result.Checks).Given(h.Known, result.Failures)
 	for _, a := range h.attacks {
 		// An opening that breaks the store cannot be played to its end.

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/runtimes"
@@ -21,7 +22,7 @@ import (
 func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 	sys, err := systems.Find(systems.Reference)
 	require.NoError(t, err)
-	if rt, _, err := runtimes.Choose(t.Context(), sys, harness.Virtual); err != nil || rt.CheckAvailable(t.Context()) != nil {
+	if rt, _, err := runtimes.Choose(t.Context(), sys, record.Virtual); err != nil || rt.CheckAvailable(t.Context()) != nil {
 		t.Skip("this machine cannot simulate Go programs")
 	}
 
@@ -30,7 +31,7 @@ func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 		r.result.Counts.OK = 100
 		script(r)
 	})
-	f.Setup.Runtime = harness.Simulated
+	f.Setup.Runtime = record.Simulated
 	f.Setup.Time = harness.Duration(time.Duration(max(1, runs/runtime.NumCPU())) * time.Second)
 	f.Setup.ValueBytes = 8 // so that no seed probes long values
 	return f
@@ -84,7 +85,7 @@ func TestASimulatedHuntBeginsAgainOnDisksWithAJournal(t *testing.T) {
 	o := f.run(t)
 	require.Equal(t, checker.Invalid, o.Status)
 
-	onJournal := slices.DeleteFunc(f.runs, func(r *fakeRun) bool { return r.test.Disk != harness.JournalDisk })
+	onJournal := slices.DeleteFunc(f.runs, func(r *fakeRun) bool { return r.test.Disk != record.JournalDisk })
 	require.Equal(t, simulatedOpenings, profiles(onJournal)[:4])
 	require.Equal(t, len(onJournal), o.JournalRuns)
 }

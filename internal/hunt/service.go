@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"senkei/harness"
+	"senkei/harness/runner"
 	"senkei/internal/run/experiment"
 )
 
@@ -43,8 +43,8 @@ type serviceWatch struct {
 	mu        sync.Mutex
 	service   service
 	succeeded int
-	lap       harness.Snapshot // the start of the second that is being measured
-	startup   []string         // the messages that takeStartup has yet to return
+	lap       runner.Snapshot // the start of the second that is being measured
+	startup   []string        // the messages that takeStartup has yet to return
 }
 
 // service describes how the store has served in a run so far. It is zero if no operation has succeeded.
@@ -76,7 +76,7 @@ func (w *serviceWatch) takeStartup() []string {
 	return lines
 }
 
-func (w *serviceWatch) Snapshot(s harness.Snapshot) {
+func (w *serviceWatch) Snapshot(s runner.Snapshot) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if s.Counts.OK == 0 && !s.OnlyProgram {

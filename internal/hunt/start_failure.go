@@ -8,8 +8,9 @@ import (
 	"syscall"
 
 	"senkei/checker"
-	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/run/tally"
 )
@@ -34,9 +35,9 @@ const (
 
 // blameStart returns the cause for which the cluster of r never served.
 func (h *liveHunt) blameStart(r *run) startFailure {
-	lacksDiskSpace := errors.Is(r.err, harness.ErrDiskFull) || errors.Is(r.err, syscall.ENOSPC)
+	lacksDiskSpace := errors.Is(r.err, runner.ErrDiskFull) || errors.Is(r.err, syscall.ENOSPC)
 	lacksImage := errors.Is(r.err, dockerapi.ErrImageUnavailable)
-	lacksRuntime := errors.Is(r.err, harness.ErrRuntimeFailed)
+	lacksRuntime := errors.Is(r.err, record.ErrRuntimeFailed)
 
 	switch {
 	case r.stopped:

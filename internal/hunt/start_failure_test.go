@@ -10,6 +10,9 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
+	"senkei/harness/runner"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/dockerapi"
 )
 
@@ -54,7 +57,7 @@ func TestAClusterThatHasStartedBeforeHasNoExcuseAlone(t *testing.T) {
 }
 
 func TestNoVariantIsBlamedForTheMachine(t *testing.T) {
-	for _, cause := range []error{harness.ErrDiskFull, dockerapi.ErrImageUnavailable, harness.ErrRuntimeFailed} {
+	for _, cause := range []error{runner.ErrDiskFull, dockerapi.ErrImageUnavailable, record.ErrRuntimeFailed} {
 		f := newFakeHunt(t, func(r *fakeRun) { r.startErr = cause })
 		_, err := f.tryToRun(t)
 		require.ErrorIs(t, err, cause)
@@ -84,7 +87,7 @@ func TestASingleNodeThatCrashesBeforeItServesIsNamed(t *testing.T) {
 	f := newFakeHunt(t, func(r *fakeRun) {
 		if len(r.test.Nodes) == 1 {
 			r.rate = 0
-			r.result = harness.Result{Failures: harness.Failures{{Reason: "n1 panicked"}}}
+			r.result = harness.Result{Failures: signature.Failures{{Reason: "n1 panicked"}}}
 		}
 	})
 	require.Regexp(t, "A single node was not tested.*n1 panicked", f.run(t).Warnings)

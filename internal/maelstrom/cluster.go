@@ -15,6 +15,7 @@ import (
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/local"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/processes"
 	"senkei/internal/base/redact"
@@ -40,7 +41,7 @@ type runtime struct {
 	failure  *firstError // the first failure of a node, which ends the run
 }
 
-func (*runtime) Name() string                         { return harness.Maelstrom }
+func (*runtime) Name() string                         { return record.Maelstrom }
 func (*runtime) Offers(cluster.System) cluster.Offers { return Offers() }
 
 // pipeCluster is a cluster whose nodes talk through their standard input and output.
@@ -201,7 +202,7 @@ func (c *pipeCluster) journalOrigin() time.Duration {
 // that failure, so that the run is not reported as valid.
 func (c *pipeCluster) Close() error {
 	c.Shell.Close()
-	summary := record{
+	summary := runRecord{
 		Settings: c.run.settings, Messages: c.network.Stats(), Processes: c.processes,
 		JournalOrigin: c.journalOrigin(),
 	}

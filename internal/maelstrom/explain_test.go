@@ -9,6 +9,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/maelstrom/workload"
@@ -46,7 +48,7 @@ func TestAStalledNodeIsNamedWithItsLog(t *testing.T) {
 	// The node stalls after its first broadcast. The next requests time out after 5 s, so a shorter run would save nothing.
 	r.test.Time = harness.Duration(4 * time.Second)
 	require.NoError(t, r.run())
-	result, err := Judge(t.Context(), r.dir, harness.JudgeOptions{})
+	result, err := Judge(t.Context(), r.dir, verdict.Options{})
 	require.NoError(t, err)
 	require.Equal(t, "unknown", result.Verdict)
 	require.Regexp(t, `^n0 stopped serving at .*not even a final read.*no reply to read within 5s`, result.Reason)
@@ -79,7 +81,7 @@ func TestOnlyFruitlessRequestsAfterTheFaultsAreAStall(t *testing.T) {
 	} {
 		w, err := workload.New(c.workload, workload.Options{Topology: "grid"})
 		require.NoError(t, err)
-		j := judgement{test: harness.Test{Nodes: []history.NodeID{"n0"}}, workload: w, history: c.history}
+		j := judgement{test: record.Record{Test: harness.Test{Nodes: []history.NodeID{"n0"}}}, workload: w, history: c.history}
 		require.Len(t, j.findStalls(), c.stalls, name)
 
 		isStall := func(v checker.Verdict) bool { return v.Kind == nodeStalled && v.Status == checker.Unknown }

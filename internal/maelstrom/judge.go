@@ -11,7 +11,9 @@ import (
 	"senkei/checker/isolation"
 	"senkei/checker/parallel"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/rundir"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/history/formats/edn"
 	"senkei/internal/base/output"
@@ -22,15 +24,15 @@ import (
 // write results.edn (results.go), and explain a violation (spread.go and trace.go).
 type judgement struct {
 	dir      harness.Dir
-	test     harness.Test
-	record   record
+	test     record.Record
+	record   runRecord
 	workload workload.Workload
 	history  history.History
 }
 
-// Judge checks a recorded Maelstrom run with harness.JudgeWith, and supplies the checks and the annotation in o.
+// Judge checks a recorded Maelstrom run with verdict.Judge, and supplies the checks and the annotation in o.
 // In addition, it writes results.edn and history.edn, and adds the messages around a violation to the report.
-func Judge(ctx context.Context, dir harness.Dir, o harness.JudgeOptions) (harness.Result, error) {
+func Judge(ctx context.Context, dir harness.Dir, o verdict.Options) (harness.Result, error) {
 	j := judgement{dir: dir}
 	var err error
 	if j.test, err = dir.ReadTest(); err != nil {
@@ -44,7 +46,7 @@ func Judge(ctx context.Context, dir harness.Dir, o harness.JudgeOptions) (harnes
 	}
 	// The checks for quorums do not apply, because nodes may serve alone, and values may cross a partition
 	// through a service such as lin-kv.
-	o.Properties = harness.GeneralProperties()
+	o.Properties = verdict.GeneralProperties()
 	o.FuncNames = j.workload.Requests
 	var figured figures
 	measured := make(chan struct{}) // closed once j.history and figured are set
@@ -60,10 +62,10 @@ func Judge(ctx context.Context, dir harness.Dir, o harness.JudgeOptions) (harnes
 			return j.annotate(ctx, figured, r, o.Limits)
 		default: // the budget ran out, and an earlier results.edn must not stay
 			results := ednMap{validEntry(r.Checks.Status)}.format(0) + "\n"
-			return harness.WriteFile(pathOf(dir, resultsFile), output.Bytes([]byte(results)))
+			return output.WriteFile(pathOf(dir, resultsFile), output.Bytes([]byte(results)))
 		}
 	}
-	return harness.JudgeWith(ctx, dir, j.workload.Workload, o)
+	return verdict.Judge(ctx, dir, j.workload.Workload, o)
 }
 
 // annotate extends the explanation of a violation, and writes results.edn and history.edn. Once ctx has ended, it
@@ -91,11 +93,11 @@ func (j judgement) annotate(ctx context.Context, f figures, r *harness.Result, l
 		}
 	}
 	encodeResults := func(w io.Writer) error { return j.writeResults(w, f, *r) }
-	if err := harness.WriteFile(pathOf(j.dir, resultsFile), encodeResults); err != nil {
+	if err := output.WriteFile(pathOf(j.dir, resultsFile), encodeResults); err != nil {
 		return err
 	}
 	encodeHistory := func(w io.Writer) error { return edn.Encode(w, j.history) }
-	err := harness.WriteFile(pathOf(j.dir, historyFile), output.Cancellable(ctx, encodeHistory))
+	err := output.WriteFile(pathOf(j.dir, historyFile), output.Cancellable(ctx, encodeHistory))
 	if err != nil && ctx.Err() != nil {
 		r.Notes = append(r.Notes, historyFile+" was not written: "+parallel.Exhausted(ctx)+".")
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/internal/base/processes"
 	"senkei/internal/base/redact"
@@ -18,7 +19,7 @@ import (
 
 // Hooks let the caller watch a run. Each hook may be nil. Every hook except Progress may be called concurrently.
 type Hooks struct {
-	Progress          func(harness.Snapshot)
+	Progress          func(runner.Snapshot)
 	OnSend, OnReceive func(protocol.Message)
 	OnLog             func(n history.NodeID, line string) // a line of a node's standard error
 }
@@ -41,7 +42,7 @@ func Run(
 	if err != nil {
 		return err
 	}
-	if err := (record{Settings: s}).write(dir); err != nil {
+	if err := (runRecord{Settings: s}).write(dir); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)

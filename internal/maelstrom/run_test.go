@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/internal/base/processes"
 	"senkei/internal/dev/testlevel"
@@ -38,7 +40,7 @@ func newTrial(t *testing.T, name, habit string, nodes ...history.NodeID) *trial 
 	return &trial{
 		t: t, dir: dir,
 		test: harness.Test{
-			Name: name, System: "test", Runtime: harness.Maelstrom, Workload: name, Direct: true, Nodes: nodes,
+			Name: name, System: "test", Runtime: record.Maelstrom, Workload: name, Direct: true, Nodes: nodes,
 			Clients: len(nodes), Keys: 1, OpsPerKey: 1, Time: harness.Duration(time.Second), Seed: 1,
 			Started: time.Now(),
 		},
@@ -65,7 +67,7 @@ func (t *trial) run() error {
 
 // judge returns the verdict with its explanation.
 func (t *trial) judge() string {
-	result, err := Judge(t.t.Context(), t.dir, harness.JudgeOptions{})
+	result, err := Judge(t.t.Context(), t.dir, verdict.Options{})
 	require.NoError(t.t, err)
 	return fmt.Sprint(result.Verdict, ": ", result.Checks.Summary, ": ", strings.Join(result.Checks.Because(), " "))
 }

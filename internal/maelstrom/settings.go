@@ -45,9 +45,9 @@ const (
 
 func pathOf(dir harness.Dir, name string) string { return filepath.Join(string(dir), name) }
 
-// record holds the Maelstrom-specific facts about a run, which Judge needs in addition to the history. It is
+// runRecord holds the Maelstrom-specific facts about a run, which Judge needs in addition to the history. It is
 // stored in recordFile. The settings are saved before the run starts, and the other fields are added when it ends.
-type record struct {
+type runRecord struct {
 	Settings
 	Messages network.Stats `json:"messages"`
 	// Processes maps each client's name in the message journal, such as "c3", to its process in the history.
@@ -58,10 +58,10 @@ type record struct {
 	JournalIsComplete bool          `json:"journal_is_complete"`
 }
 
-func (r record) write(dir harness.Dir) error { return harness.WriteJSON(pathOf(dir, recordFile), r) }
+func (r runRecord) write(dir harness.Dir) error { return rundir.WriteJSON(pathOf(dir, recordFile), r) }
 
-func readRecord(dir harness.Dir) (record, error) {
-	r, err := readRequired(pathOf(dir, recordFile), func(in io.Reader) (r record, err error) {
+func readRecord(dir harness.Dir) (runRecord, error) {
+	r, err := readRequired(pathOf(dir, recordFile), func(in io.Reader) (r runRecord, err error) {
 		err = json.NewDecoder(in).Decode(&r)
 		return r, err
 	})
@@ -71,9 +71,9 @@ func readRecord(dir harness.Dir) (record, error) {
 	return r, nil
 }
 
-// readRequired is [harness.ReadFile] for a file that every run has, so that a run without it is damaged.
+// readRequired is [rundir.ReadFile] for a file that every run has, so that a run without it is damaged.
 func readRequired[T any](path string, read func(io.Reader) (T, error)) (T, error) {
-	value, err := harness.ReadFile(path, read)
+	value, err := rundir.ReadFile(path, read)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = rundir.DamagedError{Err: err}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"senkei/checker/isolation"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/textfile"
 	"senkei/internal/maelstrom/network"
@@ -76,7 +77,7 @@ func numberNodes(first, count int) (nodes []history.NodeID) {
 // sets its clients, its faults, its time and its level.
 func NewTest(program string, w workload.Workload, s Settings) harness.Test {
 	return harness.Test{
-		Name: w.Name, System: filepath.Base(program), Runtime: harness.Maelstrom, Workload: w.Name, Direct: true,
+		Name: w.Name, System: filepath.Base(program), Runtime: record.Maelstrom, Workload: w.Name, Direct: true,
 		Nodes: s.Workload.Nodes, OpTimeout: harness.Duration(w.Timeout(s.Latency.Mean)),
 		Keys: 1, OpsPerKey: 1, // these workloads choose their own keys
 	}

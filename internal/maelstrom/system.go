@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/maelstrom/network"
 	"senkei/internal/maelstrom/protocol"
@@ -21,7 +21,7 @@ import (
 // They need no launch instructions, because this package starts them itself.
 type system struct{ cluster *pipeCluster }
 
-func (system) Name() string                           { return harness.Maelstrom }
+func (system) Name() string                           { return record.Maelstrom }
 func (system) Ports() []cluster.Port                  { return nil }
 func (system) Launch(cluster.Endpoint) cluster.Launch { return cluster.Launch{} }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -125,7 +125,7 @@ func (j judgement) newTrace(entries []network.Entry, from, to time.Duration) *re
 			all.Messages = append(all.Messages, event)
 		}
 	}
-	t := harness.Messages(all, to, j.test)
+	t := record.Messages(all, to, j.test.Test)
 	t.From = from
 	for _, m := range all.Messages {
 		if m.To != "" && !slices.Contains(j.test.Nodes, m.To) && !slices.Contains(t.Services, m.To) {

@@ -5,6 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/replay/recording"
 	"senkei/internal/run/experiment"
 	"senkei/internal/sim/simulation"
@@ -17,7 +18,7 @@ import (
 func OpenPlan(
 	r *recording.Recording, failed simulation.Failure, w workloads.Workload, nodes simulation.Options, o Options,
 ) *Session {
-	spec := experiment.Spec{Test: harness.Test{Runtime: harness.Simulated, Seed: failed.Plan.Seed}}
+	spec := experiment.Spec{Test: harness.Test{Runtime: record.Simulated, Seed: failed.Plan.Seed}}
 	spec.Faults = nemesis.Schedule(failed.Plan.Faults)
 
 	s := &Session{

@@ -26,7 +26,7 @@ import (
 func notJudged(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
 
 // record is "senkei run" with the given flags. It returns no directory if they do not go together.
-func record(ctx context.Context, t require.TestingT, store string, args []string) harness.Dir {
+func recordRun(ctx context.Context, t require.TestingT, store string, args []string) harness.Dir {
 	var o runsetup.Options
 	flags := pflag.NewFlagSet("run", pflag.ContinueOnError)
 	runcommand.AddFlags(flags, &o)
@@ -62,7 +62,7 @@ func requireExactReplay(ctx context.Context, t require.TestingT, store string, d
 
 func TestARunWithSkippedFaultsReplaysExactly(t *testing.T) {
 	store := t.TempDir()
-	dir := record(t.Context(), t, store, strings.Fields("--runtime sim --skip pause --seed 1 --time 10s --rate 20"))
+	dir := recordRun(t.Context(), t, store, strings.Fields("--runtime sim --skip pause --seed 1 --time 10s --rate 20"))
 
 	again := requireExactReplay(t.Context(), t, store, dir)
 	requireExactReplay(t.Context(), t, store, again)
@@ -158,7 +158,7 @@ func TestAnyCombinationOfFlagsReplaysExactly(t *testing.T) {
 	replayed := map[string]bool{} // the flags of those runs that were not refused
 	rapid.Check(t, func(t *rapid.T) {
 		args := drawFlags(t, schedulePath)
-		dir := record(ctx, t, store, args)
+		dir := recordRun(ctx, t, store, args)
 		if dir == "" {
 			t.Skip("senkei run refuses this combination")
 		}
@@ -179,9 +179,9 @@ func TestAnyCombinationOfFlagsReplaysExactly(t *testing.T) {
 		}
 
 		args := []string{"--runtime=sim", "--seed=1", "--time=16s", "--rate=5", "--" + name + "=" + choices[len(choices)-1]}
-		dir := record(ctx, t, store, args)
+		dir := recordRun(ctx, t, store, args)
 		if dir == "" {
-			dir = record(ctx, t, store, append(args, "--workload=txn-append")) // some flags need transactions
+			dir = recordRun(ctx, t, store, append(args, "--workload=txn-append")) // some flags need transactions
 		}
 		require.NotEmpty(t, dir, "no run had --%s", name)
 		requireExactReplay(ctx, t, store, dir)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/gosim/launch"
 	"senkei/internal/replay/recording"
 	"senkei/internal/run/binaries"
@@ -91,7 +92,7 @@ func (s *Session) Close() error { return s.Loop.Runner.Close() }
 
 func (s *Session) openSimulated(ctx context.Context) (err error) {
 	r := s.Recording
-	isInProcess := r.Test.Runtime == harness.Simulated
+	isInProcess := r.Test.Runtime == record.Simulated
 	if isInProcess && !binaries.ActivateBug(r.Test.Bug) {
 		return runcommand.ErrBugNotBuilt
 	}
@@ -113,7 +114,7 @@ func (s *Session) openSimulated(ctx context.Context) (err error) {
 		IsCrossChecked: r.Result().NodeFailed(),
 	}
 	options.Progress = s.options.Aside
-	if s.Simulator, err = simrunner.New(ctx, s.system, r.Test, options); err != nil {
+	if s.Simulator, err = simrunner.New(ctx, s.system, r.Test.Test, options); err != nil {
 		return err
 	}
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/campaign/fingerprint"
@@ -104,7 +104,7 @@ func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
 	case s.hasUserNode:
 		s.tieBaseline(t, s.options.Version, cmp.Or(t.Before.Build, s.Recording.Test.Version))
 	case s.hasOtherRules:
-		s.tieBaseline(t, fmt.Sprint("rules ", harness.RulesVersion), t.Before.Build)
+		s.tieBaseline(t, fmt.Sprint("rules ", record.RulesVersion), t.Before.Build)
 	}
 
 	_, err := t.RepeatRecorded(ctx, s.Recorded) // the runs of a plan have no files to discard
@@ -115,11 +115,11 @@ func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
 func (s *Session) tieBaseline(t *proof.Trial, current, measuredBy string) {
 	if t.Before.Found > 0 && measuredBy != current {
 		s.options.Aside("Another version of Senkei measured the stored rate. The plan may run differently now, so that rate does not count.")
-		t.Before = harness.Replays{}
+		t.Before = record.Replays{}
 	}
 
 	save := t.SaveBaseline
-	t.SaveBaseline = func(spec experiment.Spec, baseline harness.Replays) error {
+	t.SaveBaseline = func(spec experiment.Spec, baseline record.Replays) error {
 		if baseline.Total() == 0 {
 			return nil // the other version can still use its baseline
 		}
@@ -131,7 +131,7 @@ func (s *Session) tieBaseline(t *proof.Trial, current, measuredBy string) {
 // useCountsOfRun gives t the baseline in the run's replays.json.
 func (s *Session) useCountsOfRun(t *proof.Trial) (err error) {
 	dir := s.Recording.Dir
-	t.SaveBaseline = func(_ experiment.Spec, baseline harness.Replays) error { return dir.WriteReplays(baseline) }
+	t.SaveBaseline = func(_ experiment.Spec, baseline record.Replays) error { return dir.WriteReplays(baseline) }
 	t.Before, err = dir.ReadReplays()
 	return err
 }
@@ -157,13 +157,13 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within ti
 	switch {
 	case t.Before.Found == 0:
 	case kept.IsOutdated():
-		t.Outdated, t.Before = t.Before, harness.Replays{}
+		t.Outdated, t.Before = t.Before, record.Replays{}
 		t.MeasureCommand = measureCommand(r)
 	default:
 		version = kept.Version
 		t.Caveats = s.versionCaveats(version)
 	}
-	t.SaveBaseline = func(spec experiment.Spec, baseline harness.Replays) error {
+	t.SaveBaseline = func(spec experiment.Spec, baseline record.Replays) error {
 		return r.KeepScenario(spec, baseline, version)
 	}
 

@@ -15,7 +15,6 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"senkei/harness"
-	"senkei/harness/runner/loop"
 	"senkei/history"
 )
 
@@ -25,10 +24,10 @@ import (
 // Moment is a snapshot of the progress of a run. The server sends it as JSON under /live/PATH, and assets/script.js
 // displays it.
 type Moment struct {
-	Elapsed float64     `json:"elapsed"` // seconds since the run began
-	Counts  loop.Counts `json:"counts"`
-	Open    int         `json:"open"` // operations in flight
-	Rate    float64     `json:"rate"` // recent successful operations per second
+	Elapsed float64        `json:"elapsed"` // seconds since the run began
+	Counts  history.Counts `json:"counts"`
+	Open    int            `json:"open"` // operations in flight
+	Rate    float64        `json:"rate"` // recent successful operations per second
 	// Rates holds the successful operations per second since the run began, one figure for every RateInterval seconds.
 	Rates        []float64 `json:"rates"`
 	RateInterval float64   `json:"rate_interval"`

@@ -24,6 +24,8 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
+	"senkei/internal/base/output"
 	"senkei/internal/campaign"
 	"senkei/internal/dev/browsertest"
 	"senkei/internal/dev/golden"
@@ -42,7 +44,7 @@ func store(t *testing.T) (dir string, server *httptest.Server) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
 	run := func(name, workload string, began int64, over bool, result string) {
-		test := harness.Test{Name: name, System: "node", Workload: workload, Nemesis: []string{"kill"}, Started: time.Unix(began, 0)}
+		test := record.Record{Test: harness.Test{Name: name, System: "node", Workload: workload, Nemesis: []string{"kill"}, Started: time.Unix(began, 0)}}
 		if over {
 			test.Ended = test.Started.Add(time.Minute)
 		}
@@ -209,7 +211,10 @@ func TestLiveViewFollowsRunToItsEnd(t *testing.T) {
 	until(func(m Moment) bool {
 		return m.Counts.OK == 1 && m.Open == 0 && len(m.Faults) == 1 && m.Leader == "n2 in term 3" && len(m.Violations) == 1
 	})
-	text, err := json.Marshal(harness.Test{Workload: "set", Ended: time.Unix(4000, 0)})
+	text, err := json.Marshal(record.Record{
+		Test:    record.Test{Workload: "set"},
+		Outcome: record.Outcome{Ended: time.Unix(4000, 0)},
+	})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "c/three/test.json"), text, 0o644))
 	until(func(m Moment) bool { return m.Over })
@@ -247,7 +252,7 @@ func TestUnfinishedCampaignIsShown(t *testing.T) {
 	shard := func(number int) {
 		r := campaign.NewResult(c, "v1")
 		r.Done = []campaign.Done{{Facts: campaign.Facts{Number: number, Part: markup, Runs: 10}, Cost: campaign.Cost{Began: time.Unix(1000, 0).UTC()}}}
-		require.NoError(t, harness.WriteFile(filepath.Join(dir, "campaigns/nightly/shards", fmt.Sprintf("%d.json", number)), r.Write))
+		require.NoError(t, output.WriteFile(filepath.Join(dir, "campaigns/nightly/shards", fmt.Sprintf("%d.json", number)), r.Write))
 	}
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, "campaigns/nightly/shards"), 0o755))
 	_, page := get(t, server, "/")

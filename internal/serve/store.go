@@ -16,6 +16,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 )
 
 const (
@@ -58,7 +59,7 @@ type fileStamp struct {
 // Run summarizes one run.
 type Run struct {
 	Path string // relative to the store, slash-separated
-	Test harness.Test
+	Test record.Record
 	// State is the verdict: "valid", "invalid" or "unknown". For a run without a verdict, it is one of the constants
 	// Going, Unfinished and Unjudged.
 	State string

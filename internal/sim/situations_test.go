@@ -10,7 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/systems/node"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/sim"
@@ -28,7 +30,7 @@ func playProfile(t *testing.T, profile string, nodes int, length, electionTimeou
 
 func newSceneTest(profile string, nodes int, length time.Duration) harness.Test {
 	test := harness.Test{
-		Name: "scenes", System: "node", Direct: true, Runtime: harness.Virtual, Workload: "register", Profile: profile,
+		Name: "scenes", System: "node", Direct: true, Runtime: record.Virtual, Workload: "register", Profile: profile,
 		Clients: 2 * nodes, Keys: 2, OpsPerKey: 400, Time: harness.Duration(length), OpTimeout: harness.Duration(2 * time.Second),
 		Seed: 1,
 	}
@@ -47,9 +49,12 @@ func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_
 	require.Equal(t, "valid", result.Verdict, result.Reason)
 	require.Empty(t, result.Missed)
 
-	test, err = dir.ReadTest()
+	ended, err := dir.ReadTest()
 	require.NoError(t, err)
-	return result, test.Played
+	for _, scene := range ended.Played {
+		played = append(played, scene)
+	}
+	return result, played
 }
 
 // playSchedule runs the given faults on state machines, and judges the run.
@@ -74,8 +79,8 @@ func playSchedule(
 	parts := harness.Parts{Runtime: runtime, System: node.System{}, Workload: workloads.Register(), Schedule: schedule}
 	require.NoError(t, harness.Run(t.Context(), test, parts, dir))
 
-	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
-	result, err := harness.JudgeWith(t.Context(), dir, parts.Workload, options)
+	options := verdict.Options{Properties: harness.RunProperties(), VerdictOnly: true}
+	result, err := verdict.Judge(t.Context(), dir, parts.Workload, options)
 	require.NoError(t, err)
 	return result, dir
 }

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"senkei/harness"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/output"
 	"senkei/internal/run/usage"
 	"senkei/internal/sim/simulation"
 	"senkei/workloads"
@@ -97,7 +97,7 @@ func (c Config) Learn(s *simulation.Survey) (before, added int, err error) {
 		failure := simulation.NewFailure(l.Plan, l.Outcome, "", c.Version)
 		failure.Replay = cmdline.Senkei("replay", path).String()
 		// Write compact JSON: a plan has hundreds of operations and is not meant to be read.
-		if err := harness.WriteFile(path, func(w io.Writer) error {
+		if err := output.WriteFile(path, func(w io.Writer) error {
 			return json.NewEncoder(w).Encode(failure)
 		}); err != nil {
 			return 0, 0, err

@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/sim"
 	"senkei/internal/sim/simrecord"
@@ -21,7 +24,7 @@ import (
 // TracedRun is a simulated run with its full message trace.
 type TracedRun struct {
 	Outcome simulation.Outcome
-	Record  harness.SimulatedRun
+	Record  record.SimulatedRun
 }
 
 // RunTraced runs a plan with tracing enabled.
@@ -70,13 +73,13 @@ func (c Config) Save(ctx context.Context, name string, p simulation.Plan, w work
 	if err := run.Record.Write(dir); err != nil {
 		return dir, err
 	}
-	if err := harness.WriteJSON(path, failure); err != nil {
+	if err := rundir.WriteJSON(path, failure); err != nil {
 		return dir, err
 	}
 	if run.Outcome.Class == simulation.ClassUnknown { // skip the report: its check would be undecided again
 		return dir, nil
 	}
-	_, err = harness.JudgeWith(ctx, dir, w, harness.JudgeOptions{
+	_, err = verdict.Judge(ctx, dir, w, verdict.Options{
 		Properties: harness.RunProperties(), Limits: c.Options.Limits, ConfirmViolationsOnly: true,
 	})
 	return dir, err
@@ -112,7 +115,7 @@ func makeFailureDir(f simulation.Failure, name string) (harness.Dir, error) {
 
 // holdsFailure reports whether dir holds an earlier copy of f.
 func holdsFailure(dir harness.Dir, f simulation.Failure) bool {
-	saved, err := harness.ReadFile(filepath.Join(string(dir), "failure.json"), simulation.ReadFailure)
+	saved, err := rundir.ReadFile(filepath.Join(string(dir), "failure.json"), simulation.ReadFailure)
 	if err != nil {
 		return false
 	}

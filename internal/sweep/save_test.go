@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/sim/simulation"
 )
 
@@ -16,7 +16,7 @@ func TestFailuresDoNotOverwriteEachOther(t *testing.T) {
 		dir, err := makeFailureDir(f, name)
 		require.NoError(t, err)
 		f.Plan = simulation.Sandbox(1, true)
-		require.NoError(t, harness.WriteJSON(filepath.Join(string(dir), "failure.json"), f))
+		require.NoError(t, rundir.WriteJSON(filepath.Join(string(dir), "failure.json"), f))
 		return string(dir)
 	}
 	one, other := simulation.Failure{Class: "panic", Hash: "1", Node: "./one"}, simulation.Failure{

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/gosim/trace"
@@ -197,8 +197,8 @@ func (in *investigation) confirmStep(ctx context.Context, b *bisection) error {
 // A bisection always ends at two neighbouring steps, even if the share of failures is the same on both sides. It needs
 // only one lucky pass before, and none after.
 func isSignificantRise(before, after diagnosis.Share) bool {
-	higher := harness.Replays{Tries: after.Runs(), Found: after.Failed}
-	lower := harness.Replays{Tries: before.Runs(), Found: before.Failed}
+	higher := record.Replays{Tries: after.Runs(), Found: after.Failed}
+	lower := record.Replays{Tries: before.Runs(), Found: before.Failed}
 	return proof.Luck(higher, lower) <= significanceLevel
 }
 

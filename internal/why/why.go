@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness"
 	"senkei/harness/record/diagnosis"
 	"senkei/harness/verdict/facts"
 	"senkei/harness/verdict/signature"
@@ -45,7 +44,7 @@ type investigation struct {
 
 	continued experiment.Spec // that of continuations, which may end earlier than the run's
 	runs      int
-	others    harness.Failures // those that continuations had, apart from the run's own
+	others    signature.Failures // those that continuations had, apart from the run's own
 	trace     trace.Trace
 	code      *code
 

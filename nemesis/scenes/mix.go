@@ -44,7 +44,7 @@ var (
 const pauseScene = "pause-leader-reads"
 
 // shortPauses is how many further plays of the pauseScene the default plan has right after the basics. A run skips some
-// if they take long; see harness/run_scene_order.go.
+// if they take long; see harness/runner/scene_order.go.
 const shortPauses = 4
 
 // defaultOpening returns the first round of the [nemesis.DefaultMix].

@@ -16,6 +16,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/systems/declared"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/internal/gosim/simcontainer"
 	"senkei/internal/run/binaries"
@@ -152,5 +153,5 @@ func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, 
 	ctx, cancel := parallel.WithTimeLimit(ctx, s.checkTime)
 	defer cancel()
 	limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
-	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: limits})
+	return runcommand.Judge(ctx, dir, "", verdict.Options{Limits: limits})
 }

@@ -138,26 +138,11 @@ func (inj *Injector) Seen() (seen nemesis.Schedule) {
 	return seen
 }
 
-// An UnseenFault was injected, but other faults hid it from the probes for all its time. It may have had an effect, but it
-// does not count as tested. Its JSON names are stored in a run's test.json.
-type UnseenFault struct {
-	Step int           `json:"step"` // from 1
-	Kind string        `json:"kind"`
-	At   time.Duration `json:"at"` // when its injection began
-}
-
-// WithoutUnseen returns those of a history's faults that are not among the unseen ones.
-func WithoutUnseen(faults []history.Span, unseen []UnseenFault) []history.Span {
-	return slices.DeleteFunc(slices.Clone(faults), func(s history.Span) bool {
-		return slices.Contains(unseen, UnseenFault{Step: s.ID, Kind: s.Kind, At: s.Start})
-	})
-}
-
 // Unseen returns the faults of [Injector.Applied] that no probe has seen.
-func (inj *Injector) Unseen() (unseen []UnseenFault) {
+func (inj *Injector) Unseen() (unseen []nemesis.UnseenFault) {
 	for _, a := range inj.faults.attempts {
 		if a.isUnseen {
-			unseen = append(unseen, UnseenFault{Step: a.step.id, Kind: a.fault.Kind(), At: a.begun})
+			unseen = append(unseen, nemesis.UnseenFault{Step: a.step.id, Kind: a.fault.Kind(), At: a.begun})
 		}
 	}
 	return unseen

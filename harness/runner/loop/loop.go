@@ -25,7 +25,7 @@ type Loop struct {
 	generator workloads.Generator // nil while nothing is to be issued
 	clients   clients
 	tasks     []Task
-	counts    Counts
+	counts    history.Counts
 	starter   cluster.ClientStarter // nil if clients start instantly
 	repeater  cluster.Repeater      // nil unless clients can repeat commands
 
@@ -43,30 +43,6 @@ type Task interface {
 // opObserver is an optional interface for a Task. The loop passes each completed operation to the tasks that
 // implement it, except for those of lasting watches, which do not show that a node serves.
 type opObserver interface{ observe(op history.Op) }
-
-// Counts are numbers of operations by outcome.
-//
-// They are stored in a run's result.json, so the JSON names must not change (see docs/compatibility.md).
-type Counts struct {
-	OK      int `json:"ok"`
-	Failed  int `json:"fail"`
-	Unknown int `json:"info"`
-}
-
-// Total returns the number of operations.
-func (c Counts) Total() int { return c.OK + c.Failed + c.Unknown }
-
-// Add counts one operation.
-func (c *Counts) Add(o history.Outcome) {
-	switch o {
-	case history.OK:
-		c.OK++
-	case history.Failed:
-		c.Failed++
-	default:
-		c.Unknown++
-	}
-}
 
 // New returns a loop that has no clients yet; call Enlist to add them. The loop passes rng to its generators
 // as their source of randomness.
@@ -151,7 +127,7 @@ func (l *Loop) Divert(r Recorder) {
 }
 
 // Counts returns the numbers of completed operations.
-func (l *Loop) Counts() Counts { return l.counts }
+func (l *Loop) Counts() history.Counts { return l.counts }
 
 // ErrInterrupted is returned by Run if its context ends early.
 var ErrInterrupted = errors.New("interrupted")

@@ -75,7 +75,7 @@ func (q *sceneQueue) nextIndex(lacksFailover bool) int {
 	for i, p := range q.pending {
 		stats := q.stats[p.scene]
 
-		// First come the scenes that the run still needs; see harness/run_scene_order.go. Without a failover, a situation
+		// First come the scenes that the run still needs; see harness/runner/scene_order.go. Without a failover, a situation
 		// that was missed once would only be missed again.
 		if q.isNeeded(p) && !lacksFailover {
 			return i

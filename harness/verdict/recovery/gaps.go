@@ -29,7 +29,7 @@ const (
 // WrongAnswer is the kind of the verdict on a [Probe] whose answers break the store's promise.
 const WrongAnswer checker.Kind = "wrong-answer-after-faults"
 
-// Gap is declared in a public package because harness.Test stores it.
+// A Gap is something that worked before the faults, and did not work after them.
 type Gap = checker.RecoveryGap
 
 // keysMax bounds Gap.Keys.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/campaign"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/systems"
@@ -89,7 +89,7 @@ func checkSystemSimulation(s campaign.Simulation) error {
 	}
 	_, profileErr := scenes.FindMix(systems.FaultKinds(sys), s.Profile)
 	_, workloadErr := usage.FindWorkload(s.Workload)
-	if err := cmp.Or(systemErr, profileErr, workloadErr, harness.CheckDiskModel(s.Disk)); err != nil {
+	if err := cmp.Or(systemErr, profileErr, workloadErr, record.CheckDiskModel(s.Disk)); err != nil {
 		return usage.Wrap(err)
 	}
 

@@ -8,8 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/output"
 	"senkei/internal/campaign"
 	"senkei/internal/run/usage"
 )
@@ -40,7 +41,7 @@ func DefaultDir(c campaign.Campaign) Dir {
 // holdsOther reports whether the directory already holds a campaign other than c. An unreadable campaign file counts as
 // a different campaign.
 func (d Dir) holdsOther(c campaign.Campaign) bool {
-	before, err := harness.ReadFile(filepath.Join(string(d), "campaign.yaml"), campaign.Read)
+	before, err := rundir.ReadFile(filepath.Join(string(d), "campaign.yaml"), campaign.Read)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
@@ -56,7 +57,7 @@ func (d Dir) Create(c campaign.Campaign) error {
 	if err := os.MkdirAll(filepath.Join(string(d), "shards"), 0o755); err != nil {
 		return err
 	}
-	result := harness.Output{Flag: "--results", Path: filepath.Join(string(d), ResultFile), Mark: ResultMark}
+	result := output.File{Flag: "--results", Path: filepath.Join(string(d), ResultFile), Mark: ResultMark}
 	if err := result.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
@@ -65,7 +66,7 @@ func (d Dir) Create(c campaign.Campaign) error {
 	if _, err := os.Stat(path); err == nil {
 		return nil // it holds this campaign, and may be the user's original, with comments
 	}
-	return harness.WriteFile(path, func(w io.Writer) error {
+	return output.WriteFile(path, func(w io.Writer) error {
 		_, err := w.Write(c.Text())
 		return err
 	})
@@ -73,7 +74,7 @@ func (d Dir) Create(c campaign.Campaign) error {
 
 // Write saves a result under a name that is relative to the directory.
 func (d Dir) Write(name string, r campaign.Result) error {
-	return harness.WriteFile(filepath.Join(string(d), name), r.Write)
+	return output.WriteFile(filepath.Join(string(d), name), r.Write)
 }
 
 // Read loads the result that was saved under the given name. It returns fs.ErrNotExist if the file is

@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/campaign"
 	"senkei/internal/run/usage"
 )
@@ -50,7 +50,7 @@ func WriteCorpus(dir string, r campaign.Result) error {
 			continue
 		}
 		path := filepath.Join(dir, g.Name()+".json")
-		if err := harness.WriteJSON(path, g.Plan); err != nil {
+		if err := rundir.WriteJSON(path, g.Plan); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/base/schema"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -84,7 +84,7 @@ func (m Matrix) seeds() (first, last uint64, err error) {
 	if m.Seeds == "" {
 		return 1, 1, nil
 	}
-	first, last, ok := harness.ParseSeeds(m.Seeds)
+	first, last, ok := cmdline.ParseSeeds(m.Seeds)
 	if !ok {
 		return 0, 0, fmt.Errorf("seeds %q: write one number, or two such as 1-10, the smaller first", m.Seeds)
 	}

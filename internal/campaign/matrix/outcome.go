@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/harness/verdict/signature"
 )
 
@@ -54,7 +55,7 @@ type Outcome struct {
 	DiskFull bool     `json:"disk_full,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // see harness.Result.Notes
 	// Failures lists the run's distinct failures.
-	Failures harness.Failures `json:"failures,omitempty"`
+	Failures signature.Failures `json:"failures,omitempty"`
 
 	known signature.Known // see Options.Known
 }
@@ -90,5 +91,5 @@ func save(dir string, o Outcome) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	return harness.WriteJSON(path, o)
+	return rundir.WriteJSON(path, o)
 }

@@ -21,7 +21,9 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -42,12 +44,12 @@ var promises = map[string]harness.Test{
 	"sequential":         {Promised: "sequential"},
 	"causal":             {Promised: "causal"},
 	"eventual":           {Promised: "eventual"},
-	"keeps-acknowledged": {Crash: harness.KeepsAcknowledged},
-	"keeps-nothing":      {Crash: harness.KeepsNothing},
-	"crash-stop":         {Crash: harness.CrashStop},
+	"keeps-acknowledged": {Crash: record.KeepsAcknowledged},
+	"keeps-nothing":      {Crash: record.KeepsNothing},
+	"crash-stop":         {Crash: record.CrashStop},
 	"store-wide":         {StoreWideRevisions: true},
 	"atomic":             {AtomicWatches: true},
-	"shared":             {Terms: harness.SharedTerms},
+	"shared":             {Terms: record.SharedTerms},
 	"on-request":         {CompactsOnRequest: true},
 }
 
@@ -119,7 +121,7 @@ func TestVerdictsOnDamagedAnswersFollowTheSpecification(t *testing.T) {
 			t.Run(w.Name+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				counts := unjudged
-				if (run{workload: w, test: promise}).isJudged() {
+				if (run{workload: w, test: record.Record{Test: promise}}).isJudged() {
 					counts = judged
 				}
 				damageRuns(t, w, promise, histories, counts)
@@ -132,9 +134,9 @@ func damageRuns(t *testing.T, w workloads.Workload, promise harness.Test, histor
 	rng, dir := newRand(t), harness.Dir(t.TempDir())
 
 	for range histories / damagesPerRun {
-		correct := record(rng, w, promise, 1)
+		correct := recordRun(rng, w, promise, 1)
 		for !correct.isSmall() || !correct.isThorough() {
-			correct = record(rng, w, promise, 1)
+			correct = recordRun(rng, w, promise, 1)
 		}
 		require.False(t, correct.allows(checker.Invalid), "the specification refuses a correct run:\n%v", correct)
 		requireAgreement(t, dir, correct, "no damage")
@@ -154,7 +156,7 @@ func TestLongCorrectRunsWithWatchesAreValid(t *testing.T) {
 			t.Parallel()
 			rng, dir := newRand(t), harness.Dir(t.TempDir())
 			for range *historiesFlag / damagesPerRun {
-				r := record(rng, w, promise, 8)
+				r := recordRun(rng, w, promise, 8)
 				v := judge(t, dir, r)
 				require.NotEqual(t, checker.Invalid, v.Status, "%s\n%v", v.Reason, r)
 				if r.isThorough() && r.isJudged() {
@@ -168,9 +170,9 @@ func TestLongCorrectRunsWithWatchesAreValid(t *testing.T) {
 func TestAStaleRegisterHidesNoLostBatch(t *testing.T) {
 	rng, dir := newRand(t), harness.Dir(t.TempDir())
 	for _, name := range []string{"stale", "eventual"} {
-		r := record(rng, workloads.LastingWatch(), promises[name], 8)
+		r := recordRun(rng, workloads.LastingWatch(), promises[name], 8)
 		for !r.isThorough() {
-			r = record(rng, workloads.LastingWatch(), promises[name], 8)
+			r = recordRun(rng, workloads.LastingWatch(), promises[name], 8)
 		}
 
 		for i, op := range r.Ops {
@@ -219,8 +221,8 @@ func resultOf(t *testing.T, dir harness.Dir, r run) harness.Result {
 		require.NoError(t, os.WriteFile(probePath, file.Bytes(), 0o600))
 	}
 
-	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: true}
-	result, err := harness.JudgeWith(t.Context(), dir, r.workload, options)
+	options := verdict.Options{Properties: harness.RunProperties(), VerdictOnly: true}
+	result, err := verdict.Judge(t.Context(), dir, r.workload, options)
 	require.NoError(t, err, "%v", r)
 	return result
 }

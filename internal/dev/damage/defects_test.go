@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -32,7 +33,7 @@ func recordFaulty(rng *rand.Rand, w workloads.Workload, promise harness.Test) ru
 	}
 	scale := pick(rng, []int{1, 1, 1, 1, 1, 2, 2, 5})
 	keyScale := pick(rng, []int{1, scale})
-	if w.Object == history.OnBank || promise.Crash == harness.KeepsNothing {
+	if w.Object == history.OnBank || promise.Crash == record.KeepsNothing {
 		keyScale = 1 // the search for lost transfers, or for the survivors of an outage, takes exponential time
 	}
 	s := script{scale: scale, keyScale: keyScale, halfway: halfway}

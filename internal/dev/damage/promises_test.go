@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 )
 
@@ -64,7 +64,7 @@ func (r run) isJudged() bool {
 		return slices.Contains([]history.Object{history.OnRegister, history.OnSet, history.OnCounter, history.OnLog}, kind)
 	case r.test.Level == "read-atomic", r.test.Level == "causal":
 		return !r.hasLists()
-	case r.test.Crash == harness.KeepsNothing:
+	case r.test.Crash == record.KeepsNothing:
 		return kind != history.OnStore
 	default:
 		return true
@@ -106,7 +106,7 @@ func (r run) isLinearizable() bool {
 }
 
 func (r run) isLosable(update history.Op) bool {
-	return update.Outcome == history.Unknown || r.test.Crash == harness.KeepsNothing
+	return update.Outcome == history.Unknown || r.test.Crash == record.KeepsNothing
 }
 
 func (r run) showsLosable(lookup history.Op) bool {
@@ -222,7 +222,7 @@ func (r run) inventsValue() bool {
 
 // losesNoWrite reports whether the final reads of some node show all acknowledged updates.
 func (r run) losesNoWrite() bool {
-	if r.test.Crash == harness.KeepsNothing {
+	if r.test.Crash == record.KeepsNothing {
 		r.Ops = slices.Clone(r.Ops)
 		for i, op := range r.Ops {
 			if succeeded(op) && op.Invoke < r.Faults[0].To {

@@ -7,7 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/changes"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -18,7 +18,7 @@ func (r run) hasWatches() bool { return slices.Contains(r.workload.Functions, hi
 func (r run) mayLag() bool     { return r.test.StaleReads || r.isWeak() }
 
 // mayRewrite reports whether the promise lets the store take back or reorder its changes.
-func (r run) mayRewrite() bool { return r.isWeak() || r.test.Crash == harness.KeepsAcknowledged }
+func (r run) mayRewrite() bool { return r.isWeak() || r.test.Crash == record.KeepsAcknowledged }
 
 // allowsForWatches is [run.allows] for lasting-watch. A run with a strict explanation must not be Invalid, and one
 // without even a lenient one must not be Valid. They are the same for a linearizable store with store-wide revisions.
@@ -31,7 +31,7 @@ func (r run) allowsForWatches(verdict checker.Status) bool {
 	}
 
 	periods := []run{r}
-	if r.test.Crash == harness.KeepsNothing {
+	if r.test.Crash == record.KeepsNothing {
 		outage := r.Faults[0].From
 		periods = []run{
 			r.without(func(op history.Op) bool { return op.Invoke > outage }),
@@ -109,7 +109,7 @@ func (e explanation) exists() bool {
 
 		switch {
 		case !mayHaveUpdated(op):
-		case e.test.Crash == harness.KeepsNothing && op.Invoke < e.Faults[0].From:
+		case e.test.Crash == record.KeepsNothing && op.Invoke < e.Faults[0].From:
 			e.Ops[i].Outcome, e.Ops[i].Complete = history.Unknown, history.Never
 			unknown = append(unknown, i)
 		case op.Out.Revision > 0:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -22,7 +23,7 @@ const (
 type run struct {
 	history.History
 	workload workloads.Workload
-	test     harness.Test
+	test     record.Record
 	states   []state // every state that the store has had
 	executed []int   // by operation: the index of the state that it found
 
@@ -61,11 +62,11 @@ type recorder struct {
 	durable  state           // what is left if a crash takes all that it may
 }
 
-// record plays a run of w, of scale times a dozen operations or so.
+// recordRun plays a run of w, of scale times a dozen operations or so.
 //
 // Each operation takes effect at a random moment between its two events. A few fail, or lose
 // their answers. If the promise lets a crash take data, then a crash comes halfway.
-func record(rng *rand.Rand, w workloads.Workload, promise harness.Test, scale int) run {
+func recordRun(rng *rand.Rand, w workloads.Workload, promise harness.Test, scale int) run {
 	return recordScript(rng, w, promise, script{scale: scale, keyScale: 1})
 }
 
@@ -89,7 +90,7 @@ const (
 // recordScript is like [record], but follows s.
 func recordScript(rng *rand.Rand, w workloads.Workload, promise harness.Test, s script) run {
 	r := &recorder{rng: rng, builder: history.NewBuilder(), durable: state{}}
-	r.run = run{workload: w, test: promise, states: []state{{}}}
+	r.run = run{workload: w, test: record.Record{Test: promise}, states: []state{{}}}
 	r.test.Workload, r.test.Clients, r.test.Recover = w.Name, clients, harness.Duration(recoverTime)
 	if r.hasWatches() {
 		r.test.With, r.test.DeleteRevisions = w.Extras, true
@@ -113,7 +114,7 @@ func recordScript(rng *rand.Rand, w workloads.Workload, promise harness.Test, s 
 		Reads: 0.45, TxnLength: 3, With: r.test.With,
 	})
 	r.playUntil(phases.Main, half)
-	if r.test.Crash == harness.KeepsAcknowledged || r.test.Crash == harness.KeepsNothing {
+	if r.test.Crash == record.KeepsAcknowledged || r.test.Crash == record.KeepsNothing {
 		r.crash(phases.Main)
 	}
 	if s.halfway != nil {
@@ -233,7 +234,7 @@ func (r *recorder) complete(g workloads.Generator, slot int, outcome history.Out
 	if outcome == history.Unknown {
 		r.clients[slot].Process += clients
 	}
-	if outcome == history.OK && !isLookup(op) && r.test.Crash == harness.KeepsAcknowledged {
+	if outcome == history.OK && !isLookup(op) && r.test.Crash == record.KeepsAcknowledged {
 		r.durable = r.current()
 	}
 }
@@ -264,8 +265,8 @@ func (r *recorder) crash(g workloads.Generator) {
 	}
 	r.builder.Heal(0, r.tick())
 
-	if r.test.Crash == harness.KeepsNothing {
-		r.test.Outages = []harness.Outage{{From: harness.Duration(from), To: harness.Duration(r.now)}}
+	if r.test.Crash == record.KeepsNothing {
+		r.test.Outages = []record.Outage{{From: harness.Duration(from), To: harness.Duration(r.now)}}
 	}
 }
 
@@ -275,7 +276,7 @@ func (r run) isSmall() bool {
 	updates := filter(r.Ops, mayHaveUpdated)
 	isCertain := func(op history.Op) bool { return succeeded(op) && (op.Out.Revision > 0 || !r.hasWatches()) }
 	uncertain := len(updates) - len(filter(updates, isCertain))
-	if r.hasWatches() && r.test.Crash == harness.KeepsNothing { // the outage makes more of them uncertain
+	if r.hasWatches() && r.test.Crash == record.KeepsNothing { // the outage makes more of them uncertain
 		uncertain++
 	}
 	return uncertain <= 2

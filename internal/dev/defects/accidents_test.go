@@ -17,6 +17,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared"
 	"senkei/harness/systems/declared/description"
 	"senkei/history"
@@ -170,7 +171,7 @@ func lostAnswers(t *testing.T, test harness.Test, w workloads.Workload) harness.
 }
 
 func outage(t *testing.T, test harness.Test, w workloads.Workload) harness.Result {
-	test.Crash = harness.KeepsNothing
+	test.Crash = record.KeepsNothing
 	s := NewStore(None)
 	c := newCluster(s)
 	c.onKill = s.Wipe
@@ -181,7 +182,7 @@ func outage(t *testing.T, test harness.Test, w workloads.Workload) harness.Resul
 // for it meanwhile, and fail.
 func rollback(t *testing.T, test harness.Test, w workloads.Workload) harness.Result {
 	const from, crash = time.Second, 1400 * time.Millisecond
-	test.Crash = harness.KeepsAcknowledged
+	test.Crash = record.KeepsAcknowledged
 	s, unsynced := NewStore(None), time.Duration(0)
 	c := newCluster(s)
 	c.onKill = func() { s.RollBack(unsynced) }

@@ -17,6 +17,7 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/nemesis"
@@ -40,9 +41,9 @@ var promises = []promise{
 	{"sequential", harness.Test{Promised: "sequential"}},
 	{"causal", harness.Test{Promised: "causal"}},
 	{"eventual", harness.Test{Promised: "eventual"}},
-	{"keeps-acknowledged", harness.Test{Promised: "linearizable", Crash: harness.KeepsAcknowledged}},
-	{"keeps-nothing", harness.Test{Promised: "linearizable", Crash: harness.KeepsNothing}},
-	{"crash-stop", harness.Test{Promised: "linearizable", Crash: harness.CrashStop}},
+	{"keeps-acknowledged", harness.Test{Promised: "linearizable", Crash: record.KeepsAcknowledged}},
+	{"keeps-nothing", harness.Test{Promised: "linearizable", Crash: record.KeepsNothing}},
+	{"crash-stop", harness.Test{Promised: "linearizable", Crash: record.CrashStop}},
 	{"store-wide", harness.Test{Promised: "linearizable", StoreWideRevisions: true}},
 	{"atomic", harness.Test{Promised: "linearizable", AtomicWatches: true, With: extras}},
 	{"on-request", harness.Test{Promised: "linearizable", CompactsOnRequest: true, With: extras}},
@@ -239,7 +240,7 @@ func TestDefects(t *testing.T) {
 						c.test.Rate = 400 // it proves a loss only if the same client made the key's last write
 					}
 				}
-				if d == Lags && c.test.Crash == harness.CrashStop {
+				if d == Lags && c.test.Crash == record.CrashStop {
 					c.test.Rate = 100 // two survivors catch up more often than three nodes
 				}
 				if slices.Contains(extraDefects, d) {
@@ -282,7 +283,7 @@ func TestWeakPromisesDemandNothingOfACrashedNode(t *testing.T) {
 	for _, w := range []workloads.Workload{workloads.Register(), workloads.Set(), workloads.Counter(), workloads.Log()} {
 		for _, promised := range []string{"sequential", "eventual"} {
 			for _, d := range []Defect{None, LosesOne} {
-				test := harness.Test{Promised: promised, Crash: harness.CrashStop}
+				test := harness.Test{Promised: promised, Crash: record.CrashStop}
 				requireFits(t, d, d != None, newCluster(NewStore(d)).run(t, test, w, kill(time.Second, "n2")).Checks)
 			}
 		}

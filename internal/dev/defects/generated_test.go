@@ -15,6 +15,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/checkertest"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -210,7 +212,7 @@ func seedsToRun(t *testing.T) (first, last uint64) {
 func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
 	c, schedule := newGeneratedCluster(d), scheduleOf(t, d)
 	test := harness.Test{
-		Name: "generated", Runtime: harness.Virtual, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
+		Name: "generated", Runtime: record.Virtual, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
 		Nodes: d.Nodes, Roles: c.Roles(), Direct: true, AsksLeader: d.Has(ClientsRedirect),
 		Promised: d.Consistency, Crash: d.Crash, StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.StoreWideRevisions,
 		Clients: d.Options.Clients, Keys: d.Options.Keys, OpsPerKey: d.Options.OpsPerKey, Rate: d.Options.Rate,
@@ -221,8 +223,8 @@ func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
 
 	dir := harness.Dir(runFolder(t, d))
 	require.NoError(t, harness.Run(t.Context(), test, harness.Parts{Runtime: c, Workload: d.Workload, Schedule: schedule}, dir))
-	options := harness.JudgeOptions{Properties: harness.RunProperties(), VerdictOnly: *keepIn == ""}
-	result, err := harness.JudgeWith(t.Context(), dir, d.Workload, options)
+	options := verdict.Options{Properties: harness.RunProperties(), VerdictOnly: *keepIn == ""}
+	result, err := verdict.Judge(t.Context(), dir, d.Workload, options)
 	require.NoError(t, err)
 	return c.store, result.Checks
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/dev/testlevel"
@@ -85,7 +86,7 @@ var tryMoreLine = regexp.MustCompile(`(?m)^Try more: +(.*?)( +#.*)?$`)
 
 // follow runs the command and those that it leads to, and returns the number of the latter.
 func (f follower) follow(command string) (followed int) {
-	var earlier []harness.Test
+	var earlier []record.Record
 	for step := range adviceStepsMax + 1 {
 		seed := f.store.runSeed(uint64(step))
 
@@ -119,19 +120,19 @@ func (f follower) follow(command string) (followed int) {
 }
 
 // testsMore reports whether the run has tested something that none of the earlier ones has.
-func testsMore(run harness.Test, earlier []harness.Test) bool {
-	isNew := func(wasTested func(harness.Test) bool) bool {
+func testsMore(run record.Record, earlier []record.Record) bool {
+	isNew := func(wasTested func(record.Record) bool) bool {
 		return wasTested(run) && !slices.ContainsFunc(earlier, wasTested)
 	}
 
 	for _, omitted := range earlier[0].NotTested {
 		hasName := func(o report.Omission) bool { return o.Name == omitted.Name }
-		if isNew(func(t harness.Test) bool { return !slices.ContainsFunc(t.NotTested, hasName) }) {
+		if isNew(func(t record.Record) bool { return !slices.ContainsFunc(t.NotTested, hasName) }) {
 			return true
 		}
 	}
 	for _, scene := range run.Played {
-		if isNew(func(t harness.Test) bool { return slices.Contains(t.Played, scene) }) {
+		if isNew(func(t record.Record) bool { return slices.Contains(t.Played, scene) }) {
 			return true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/dev/testprogram"
 )
 
@@ -28,7 +28,7 @@ var (
 // parseSeeds returns the seeds of a flag's value, such as 7 or 1-3,9.
 func parseSeeds(t *testing.T, list string) (seeds []uint64) {
 	for text := range strings.SplitSeq(list, ",") {
-		first, last, ok := harness.ParseSeeds(text)
+		first, last, ok := cmdline.ParseSeeds(text)
 		require.True(t, ok, "%q is neither a seed nor a range", text)
 
 		for seed := first; seed <= last; seed++ {

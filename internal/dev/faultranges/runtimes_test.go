@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
@@ -61,7 +61,7 @@ func TestASimulatedStoreServesAfterExtremeFaults(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	t.Parallel()
 
-	for _, runtime := range []string{"sim", harness.Virtual} {
+	for _, runtime := range []string{"sim", record.Virtual} {
 		t.Run(runtime, func(t *testing.T) {
 			sys, rt := referenceOn(t, runtime)
 			text, seconds := extremeSchedule(t, rt.Offers(sys))

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/history/formats"
 )
@@ -84,7 +85,7 @@ type page struct {
 	rows      []row
 	bugReport string
 
-	test    harness.Test
+	test    record.Record
 	history history.History
 }
 

@@ -42,6 +42,16 @@ var prohibitions = []prohibition{
 		never: []string{"harness/systems/declared/", "harness/systems/node", "harness/cluster/live", "internal/run/"},
 	},
 	{
+		rule:  "the runner decides no verdict",
+		from:  []string{"harness/runner/", "harness/record/"},
+		never: []string{"harness/verdict"},
+	},
+	{
+		rule:  "a verdict comes from the record alone",
+		from:  []string{"harness/verdict/", "harness/record/"},
+		never: []string{"harness/runner/"},
+	},
+	{
 		rule: "the commands' shared flags and printing know no features",
 		from: []string{"cmd/senkei/internal/cli", "cmd/senkei/internal/terminal", "cmd/senkei/internal/verdicttext"},
 		never: []string{

@@ -18,9 +18,9 @@ import (
 var mayReadText = map[string]string{
 	"checker/violation/stored_texts.go":          "files that record no targets",
 	"harness/verdict/signature/released.go":      "results that record no kinds, and the lines of earlier releases",
-	"harness/migrate.go":                         "runs that record a fact only within a text",
-	"harness/problems.go: parseExit":             "runtimes that report an exit only as a text",
-	"harness/notes.go: Warnings":                 "a stored result marks its remarks by repeating them",
+	"harness/record/migrate.go":                  "runs that record a fact only within a text",
+	"harness/record/problems.go: parseExit":      "runtimes that report an exit only as a text",
+	"harness/record/notes.go: Warnings":          "a stored result marks its remarks by repeating them",
 	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
 	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
 	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",

@@ -91,13 +91,14 @@ func TestOnlyOnePackageParsesYAML(t *testing.T) {
 }
 
 func TestTheHarnessComparesNoNameOfARuntime(t *testing.T) {
+	harnessCore := []string{"harness/record", "harness/runner", "harness/runner/loop", "harness/verdict", "harness/verdict/expect"}
 	isRuntime := func(e ast.Expr) bool {
 		field, ok := e.(*ast.SelectorExpr)
 		return ok && field.Sel.Name == "Runtime"
 	}
 
 	for _, s := range sources(t) {
-		if !underAny(s.dir, []string{"harness", "harness/runner/loop", "harness/verdict/expect"}) {
+		if !underAny(s.dir, harnessCore) {
 			continue
 		}
 		for n := range ast.Preorder(s.file) {

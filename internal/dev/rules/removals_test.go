@@ -22,7 +22,7 @@ var reviewedRemovals = map[string]struct {
 	"harness/cluster/faultfs/power_cut.go":       {2, "in an owner.Dir"},
 	"harness/cluster/owner/dir.go":               {2, "from os.MkdirTemp, or with its owner file and its original name"},
 	"internal/course/play/page/build.go":         {1, "from os.MkdirTemp"},
-	"harness/run_progress.go":                    {1, "from os.MkdirTemp"},
+	"harness/runner/progress.go":                 {1, "from os.MkdirTemp"},
 	"harness/record/nodedata/nodedata.go":        {2, "hidden folders that this package makes for a run"},
 	"internal/run/binaries/binaries.go":          {1, "an owner.Dir"},
 	"internal/run/experiment/run.go":             {1, "in an owner.Dir"},

@@ -15,8 +15,11 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/live"
+	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
+	"senkei/harness/runner"
 	"senkei/history"
+	"senkei/internal/base/output"
 	"senkei/internal/gosim/job"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"
@@ -40,12 +43,12 @@ func main() {
 	ctx, interrupt := context.WithCancel(context.Background())
 	stopFile := filepath.Join(os.Args[3], job.StopFile)
 	var injected []history.Span // since the last report
-	var latest harness.Snapshot
+	var latest runner.Snapshot
 	report := func() {
 		latest.Injected, injected = injected, nil
 		_ = out.Encode(job.Message{Snapshot: &latest}) // if nobody reads, the last message fails too
 	}
-	progress := func(s harness.Snapshot) {
+	progress := func(s runner.Snapshot) {
 		latest, injected = s, append(injected, s.Injected...)
 		if s.Elapsed >= nextStopCheck {
 			nextStopCheck = s.Elapsed + stopCheckInterval
@@ -66,7 +69,7 @@ func main() {
 	}
 	if err != nil {
 		outcome.Err = err.Error()
-		outcome.DiskFull = errors.Is(err, harness.ErrDiskFull) || errors.Is(err, syscall.ENOSPC)
+		outcome.DiskFull = errors.Is(err, runner.ErrDiskFull) || errors.Is(err, syscall.ENOSPC)
 	}
 	if err := out.Encode(job.Message{Outcome: &outcome}); err != nil {
 		log.Fatal(err)
@@ -75,7 +78,7 @@ func main() {
 
 // run carries out the job on the standard input, and records it in dir. A run reports to progress, and a validation to show.
 func run(
-	ctx context.Context, dir harness.Dir, programs, scratch string, progress func(harness.Snapshot), show func(string),
+	ctx context.Context, dir harness.Dir, programs, scratch string, progress func(runner.Snapshot), show func(string),
 ) (job.Outcome, error) {
 	var j job.Job
 	if err := json.NewDecoder(os.Stdin).Decode(&j); err != nil {
@@ -85,7 +88,7 @@ func run(
 	if err != nil {
 		return job.Outcome{}, err
 	}
-	sys, err := findSystem(j.Test, programs, schedule)
+	sys, err := findSystem(j.Test.Test, programs, schedule)
 	if err != nil {
 		return job.Outcome{}, err
 	}
@@ -95,7 +98,7 @@ func run(
 	defer cancel()
 	rt := &runtime{job: j, scratch: scratch, disks: live.WantDisks(schedule.Needs()), endRun: cancel}
 	options := systems.Options{
-		Runtime: harness.Virtual, NodeBinary: filepath.Join(programs, systems.Reference), NodeArgs: j.Test.NodeArgs,
+		Runtime: record.Virtual, NodeBinary: filepath.Join(programs, systems.Reference), NodeArgs: j.Test.NodeArgs,
 		Isolation: j.Test.Isolation, StartProgram: rt.startClientProgram, ClientLog: filepath.Join(string(dir), "clients.log"),
 	}
 	if j.Validation {
@@ -107,8 +110,9 @@ func run(
 		return job.Outcome{}, err
 	}
 	defer systems.CountUnsolicitedResponses()()
-	err = harness.Run(ctx, j.Test, harness.Parts{
+	err = harness.Run(ctx, j.Test.Test, harness.Parts{
 		Runtime: rt, System: sys.New(options), Workload: workload, Schedule: schedule, Progress: progress,
+		Warnings:   j.Test.Notes,
 		AdmitFault: func() bool { return rt.cluster.world.AdmitFault() },
 	}, dir)
 	c := rt.cluster
@@ -129,7 +133,7 @@ func run(
 	if unsupported := c.world.Err(); unsupported != nil {
 		outcome.Unsupported = c.secrets.Text(unsupported.Error())
 	}
-	return outcome, errors.Join(err, harness.WriteFile(dir.MergedLog(), c.writeMergedLog))
+	return outcome, errors.Join(err, output.WriteFile(dir.MergedLog(), c.writeMergedLog))
 }
 
 // findSystem returns the store of test t. The folder programs holds an executable for each of its processes, under the

@@ -14,10 +14,10 @@ import (
 	"strconv"
 	"time"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/gosim/job"
 	"senkei/internal/gosim/world"
@@ -39,7 +39,7 @@ type runtime struct {
 	programsStarted int // on the clients' host
 }
 
-func (*runtime) Name() string { return harness.Virtual }
+func (*runtime) Name() string { return record.Virtual }
 
 func (r *runtime) Offers(sys cluster.System) cluster.Offers { return job.Offers(sys, r.disks) }
 

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
+	"senkei/harness/runner"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -19,8 +21,8 @@ import (
 //
 // A job is stored in its run's simulation.json, so the JSON names must not change (see docs/compatibility.md).
 type Job struct {
-	// Test holds the run's settings. Its System is a known name or an absolute path.
-	Test harness.Test `json:"test"`
+	// Test holds the run's settings, and the Notes that it begins with. Its System is a known name or an absolute path.
+	Test record.Record `json:"test"`
 	// Steps holds the faults as planned, not as applied.
 	Steps []Step `json:"steps"`
 	// Date is the reading of the wall clocks when the nodes first start. If it is zero, that is 1 January 2027.
@@ -56,7 +58,7 @@ func New(t harness.Test, s nemesis.Schedule) (Job, error) {
 	t.Defined = s.Definitions()
 
 	steps, err := EncodeSchedule(s)
-	return Job{Test: t, Steps: steps}, err
+	return Job{Test: record.Record{Test: t}, Steps: steps}, err
 }
 
 // Schedule returns the faults of j.
@@ -107,9 +109,9 @@ const StopFile = "stop"
 
 // Message is one line of the driver's output. Exactly one field is set.
 type Message struct {
-	Snapshot *harness.Snapshot `json:"snapshot,omitempty"`
-	Log      string            `json:"log,omitempty"`     // the next piece of a validation's log
-	Outcome  *Outcome          `json:"outcome,omitempty"` // the last message
+	Snapshot *runner.Snapshot `json:"snapshot,omitempty"`
+	Log      string           `json:"log,omitempty"`     // the next piece of a validation's log
+	Outcome  *Outcome         `json:"outcome,omitempty"` // the last message
 }
 
 // Outcome says how a run ended.

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record/rundir"
 	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/gosim/coverage"
@@ -185,7 +185,7 @@ func patchedFiles(root, bug, dir string) (map[string]string, error) {
 }
 
 func readJSON[T any](path string) (T, error) {
-	return harness.ReadFile(path, func(r io.Reader) (value T, _ error) {
+	return rundir.ReadFile(path, func(r io.Reader) (value T, _ error) {
 		err := json.NewDecoder(r).Decode(&value)
 		return value, err
 	})

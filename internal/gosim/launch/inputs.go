@@ -15,6 +15,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/gosim/abi"
 	"senkei/internal/run/systems"
@@ -68,7 +69,7 @@ func findInputs(sys systems.System, t harness.Test) *inputs {
 			in.searchPath(path, 0)
 		}
 	}
-	for _, text := range slices.Concat(t.NodeArgs, settingsOf(sys.Unconfigured(harness.Virtual), t.Nodes)) {
+	for _, text := range slices.Concat(t.NodeArgs, settingsOf(sys.Unconfigured(record.Virtual), t.Nodes)) {
 		in.searchText([]byte(text), referencesMax)
 	}
 	return in

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/experiment"
 	"senkei/nemesis"
 	"senkei/nemesis/schedulefile"
@@ -22,13 +23,13 @@ func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
 	}
 
 	// "senkei run" writes no record for state machines, whose history alone gives the digest.
-	record, recordErr := ReadRecord(dir)
+	stored, recordErr := ReadRecord(dir)
 	isRecordMissing := errors.Is(recordErr, fs.ErrNotExist)
 	if recordErr != nil && !isRecordMissing {
 		return experiment.Spec{}, Record{}, recordErr
 	}
-	if isRecordMissing && ended.Runtime == harness.Simulated {
-		if record.Digest, err = digest("", dir); err != nil {
+	if isRecordMissing && ended.Runtime == record.Simulated {
+		if stored.Digest, err = digest("", dir); err != nil {
 			return experiment.Spec{}, Record{}, err
 		}
 	}
@@ -37,29 +38,29 @@ func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
 	switch {
 	case !errors.Is(err, fs.ErrNotExist):
 	case !isRecordMissing:
-		spec, err = specOfJob(dir, record)
-	case ended.Runtime == harness.Simulated:
+		spec, err = specOfJob(dir, stored)
+	case ended.Runtime == record.Simulated:
 		spec.Test = ended.Settings()
 		spec.Test.Expect = nil // the faults have them, and a scenario would renumber only those
-		spec.Faults, err = plannedFaults(dir, ended)
+		spec.Faults, err = plannedFaults(dir, ended.Test)
 	default:
 		err = recordErr
 	}
 
-	spec.Test = spec.Test.WithProvenance(ended)
+	spec.Test = spec.Test.WithProvenance(ended.Test)
 	spec.Test.Name = ended.Name
-	return spec, record, err
+	return spec, stored, err
 }
 
 // The functions below reconstruct the input of a run whose release stored none.
 
 // specOfJob returns the input that the driver got.
-func specOfJob(dir harness.Dir, record Record) (experiment.Spec, error) {
-	faults, err := record.Job.Schedule()
+func specOfJob(dir harness.Dir, stored Record) (experiment.Spec, error) {
+	faults, err := stored.Job.Schedule()
 	if err != nil {
 		return experiment.Spec{}, fmt.Errorf("%s: %w", dir.Simulation(), err)
 	}
-	return experiment.Spec{Test: harness.StoredTest{Test: record.Job.Test}.Migrate(), Faults: faults}, nil
+	return experiment.Spec{Test: record.StoredTest{Record: stored.Job.Test}.Migrate().Test, Faults: faults}, nil
 }
 
 // plannedFaults reads or draws the schedule of a run of state machines again.

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/expect"
 	"senkei/history"
 )
@@ -16,11 +17,13 @@ import (
 func TestTheExpectationsOfAnOldRunStayWithTheirSteps(t *testing.T) {
 	dir := harness.Dir(t.TempDir())
 	require.NoError(t, os.WriteFile(dir.History(), nil, 0o644))
-	require.NoError(t, dir.WriteTest(harness.Test{
-		Runtime: harness.Simulated, Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"},
+	require.NoError(t, dir.WriteTest(record.Record{Test: harness.Test{
+		Runtime: record.Simulated, Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"},
 		Time: harness.Duration(time.Minute), Expect: []expect.Expectation{{Step: 1, Fault: true}},
-		Files: map[string]string{"steps.yaml": "- {at: 1s, for: 5s, fault: kill, targets: all, expect: {commits: none}}"},
-	}))
+		Provenance: record.Provenance{
+			Files: map[string]string{"steps.yaml": "- {at: 1s, for: 5s, fault: kill, targets: all, expect: {commits: none}}"},
+		},
+	}}))
 
 	spec, _, err := ReadRun(dir)
 	require.NoError(t, err)
@@ -35,7 +38,7 @@ func TestTheAppliedFaultsStandInForAScheduleThatIsRefused(t *testing.T) {
 
 	s, err := plannedFaults(dir, harness.Test{
 		Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"}, Time: harness.Duration(time.Minute),
-		Files: map[string]string{"steps.yaml": "- {at: 1s, fault: no-such-fault}"},
+		Provenance: record.Provenance{Files: map[string]string{"steps.yaml": "- {at: 1s, fault: no-such-fault}"}},
 	})
 	require.NoError(t, err)
 	require.Equal(t, []string{"pause"}, s.Kinds())

@@ -17,7 +17,10 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
+	"senkei/harness/record/rundir"
+	"senkei/harness/runner"
 	"senkei/internal/base/child"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/redact"
@@ -71,10 +74,10 @@ type Outcome struct {
 // Run stores spec in dir, carries it out, and records it there, as harness.Run does. It calls progress, unless that is
 // nil, as virtual time passes.
 //
-// If a node makes a call that cannot be simulated, the run ends, and Test.Unsupported makes its verdict unknown. If that
+// If a node makes a call that cannot be simulated, the run ends, and Outcome.Unsupported makes its verdict unknown. If that
 // happens before the cluster is up, Run also returns a [StartError] around a usage error.
 func (b *Build) Run(
-	ctx context.Context, spec experiment.Spec, dir harness.Dir, progress func(harness.Snapshot),
+	ctx context.Context, spec experiment.Spec, dir harness.Dir, progress func(runner.Snapshot),
 ) (Outcome, error) {
 	j, err := b.newJob(spec)
 	if err != nil {
@@ -106,9 +109,9 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 	switch {
 	case outcome.DiskFull && strings.HasPrefix(string(dir), b.runsDir.Path):
 		return Record{}, errmark.Mark(fmt.Errorf("record the run in %s: %w; make room, or set TMPDIR",
-			filepath.Dir(b.runsDir.Path), syscall.ENOSPC), harness.ErrDiskFull)
+			filepath.Dir(b.runsDir.Path), syscall.ENOSPC), runner.ErrDiskFull)
 	case outcome.DiskFull:
-		return Record{}, errmark.Mark(errors.New(outcome.Err), harness.ErrDiskFull)
+		return Record{}, errmark.Mark(errors.New(outcome.Err), runner.ErrDiskFull)
 	case outcome.Err != "" && ended.Unsupported == "":
 		return Record{}, errors.New(outcome.Err)
 	case ctx.Err() != nil && err != nil:
@@ -122,7 +125,7 @@ func (b *Build) record(ctx context.Context, t harness.Test, j job.Job, outcome d
 			return Record{}, err
 		}
 	}
-	switch err := harness.WriteJSON(dir.Simulation(), record); {
+	switch err := rundir.WriteJSON(dir.Simulation(), record); {
 	case err != nil || ended.Unsupported == "" || !ended.Began.IsZero():
 		return record, err
 	case outcome.Unsupported != "":
@@ -137,7 +140,7 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 	j, err := job.New(t, spec.Faults)
 	j.Probe = spec.Probe
 
-	if t.Runtime == harness.Virtual {
+	if t.Runtime == record.Virtual {
 		if err := b.CheckFunctions(spec.Faults); err != nil {
 			return job.Job{}, err
 		}
@@ -170,12 +173,12 @@ func digest(traffic string, dir harness.Dir) (string, error) {
 }
 
 // completeTest adds to the driver's test.json the fields of t that job.New left out, and returns the result.
-func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (harness.Test, error) {
+func completeTest(t harness.Test, outcome job.Outcome, dir harness.Dir) (record.Record, error) {
 	ended, err := dir.ReadTest()
 	if err != nil {
 		return ended, err
 	}
-	ended = ended.WithProvenance(t)
+	ended.Test = ended.WithProvenance(t)
 	ended.Name = t.Name
 	ended.System = t.System
 
@@ -235,7 +238,7 @@ type driven struct {
 // drive runs the driver on j, which records the run in dir. It passes the driver's messages to observe, unless
 // that is nil.
 func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, observe func(job.Message)) (driven, error) {
-	if j.Test.Runtime == harness.Simulated {
+	if j.Test.Runtime == record.Simulated {
 		return driven{}, runStateMachines(ctx, j, dir)
 	}
 	input, err := json.Marshal(j)

@@ -15,9 +15,9 @@ import (
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/client"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/base/redact"
@@ -227,7 +227,7 @@ func (l *launcher) config(image string, mounts []mount.Mount) (*container.Config
 // who may use the daemon can see them.
 func (l *launcher) environment() []string {
 	names := []string{"TERM", "NO_COLOR", "TZ"}
-	if secrets, err := cluster.SystemAs[redact.Source](l.System.Unconfigured(harness.Virtual)); err == nil {
+	if secrets, err := cluster.SystemAs[redact.Source](l.System.Unconfigured(record.Virtual)); err == nil {
 		names = append(names, secrets.SecretSources()...)
 	}
 

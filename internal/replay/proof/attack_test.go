@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/experiment"
 	"senkei/nemesis"
 )
@@ -82,7 +82,7 @@ func trialInFunction(operations, fatal int) Trial {
 		o.Takes = time.Second
 		return o
 	}
-	return Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: harness.Replays{Tries: 20, Found: 10}, Loop: loopOn(store)}
+	return Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 20, Found: 10}, Loop: loopOn(store)}
 }
 
 func TestAStepInAFunctionTriesAllItsPlaces(t *testing.T) {
@@ -127,14 +127,14 @@ func TestAShortenedFunctionIsTriedAtItsRemainingPlaces(t *testing.T) {
 			return withSteps(c.unfired)
 		}
 		spec := experiment.Spec{Faults: nemesis.Schedule{step}}
-		r := run(t, Trial{Spec: spec, Before: harness.Replays{Tries: 10, Found: 10}, Loop: loopOn(store)}, Limits{})
+		r := run(t, Trial{Spec: spec, Before: record.Replays{Tries: 10, Found: 10}, Loop: loopOn(store)}, Limits{})
 		assert.Equal(t, c.want, r.Verdict().Status, name)
 	}
 }
 
 func TestAConfirmationNamesThePlaceThatItDependsOn(t *testing.T) {
 	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.Logged("rewriting")}}
-	trial := Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: harness.Replays{Tries: 10, Found: 10}}
+	trial := Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 10, Found: 10}}
 	require.Contains(t, fmt.Sprint(run(t, trial, Limits{}, pass).Warnings), "waited for the log line 'rewriting'")
 	require.Empty(t, run(t, trial, Limits{}, same).Warnings)
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
 )
@@ -48,7 +48,7 @@ const (
 	noFirings    = "none" // unlike "", it says that they were counted
 )
 
-// String encodes f for [harness.Replays.Fired].
+// String encodes f for [record.Replays.Fired].
 func (f firings) String() string {
 	var words []string
 	for _, k := range f.sorted() {
@@ -58,7 +58,7 @@ func (f firings) String() string {
 }
 
 // firingsOf returns the firings of a baseline. If it has none that fit the faults, it returns [assumedFirings].
-func firingsOf(baseline harness.Replays, faults nemesis.Schedule) firings {
+func firingsOf(baseline record.Replays, faults nemesis.Schedule) firings {
 	f := firings{}
 	if baseline.Fired == noFirings {
 		return f

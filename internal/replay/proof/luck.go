@@ -5,7 +5,7 @@ import (
 	"math"
 	"sort"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 )
 
@@ -26,7 +26,7 @@ const (
 //
 // A measurement may stop at its k-th failure, and the later tries may go on until the chance is small. Wherever failure
 // k+1 comes, the first k are spread evenly before it, so the chance is exact in that case too.
-func Luck(before, now harness.Replays) float64 {
+func Luck(before, now record.Replays) float64 {
 	failures, tries := before.Found+now.Found, before.Tries+now.Tries
 	chance := 0.0
 	for late := max(0, failures-before.Tries); late <= now.Found; late++ {
@@ -45,8 +45,8 @@ func logChoose(n, k int) float64 {
 }
 
 // passesNeeded returns how many passes bring the chance of luck down to the limit.
-func passesNeeded(before harness.Replays, limit float64) int {
-	isEnough := func(passes int) bool { return Luck(before, harness.Replays{Tries: passes}) <= limit }
+func passesNeeded(before record.Replays, limit float64) int {
+	isEnough := func(passes int) bool { return Luck(before, record.Replays{Tries: passes}) <= limit }
 	return max(passesMin, sort.Search(TriesMax, isEnough))
 }
 
@@ -55,13 +55,13 @@ func passesNeeded(before harness.Replays, limit float64) int {
 // Passes alone are not enough. Say that the failure came in 10 of 100 tries, and the other 90 met a second bug. Among the
 // tries that could tell, the rate is 10 of 10, which 10 passes would refute. But a change that fixes only the second bug
 // leaves a rate as low as 10%, and gets those passes one time in three.
-func triesNeeded(before harness.Replays, limit float64) int {
+func triesNeeded(before record.Replays, limit float64) int {
 	return passesNeeded(amongAllTries(before), limit)
 }
 
 // amongAllTries returns counts in which every try without the failure is taken for a pass.
-func amongAllTries(c harness.Replays) harness.Replays {
-	return harness.Replays{Tries: c.Total(), Found: c.Found}
+func amongAllTries(c record.Replays) record.Replays {
+	return record.Replays{Tries: c.Total(), Found: c.Found}
 }
 
 // hiddenTries returns how many of the tries that count neither way may be the failure in another guise. A change that
@@ -69,8 +69,8 @@ func amongAllTries(c harness.Replays) harness.Replays {
 // had fewer of them.
 //
 // If 5 of 100 tries starved before, and 14 of 80 do now, then 4 were to be expected, and 10 are suspect.
-func hiddenTries(before, now harness.Replays) int {
-	played := func(c harness.Replays) float64 { return float64(max(1, c.Total())) }
+func hiddenTries(before, now record.Replays) int {
+	played := func(c record.Replays) float64 { return float64(max(1, c.Total())) }
 	rise := func(was, is int) float64 { return max(0, float64(is)-float64(was)*played(now)/played(before)) }
 	return int(math.Round(rise(before.Starved, now.Starved) + rise(before.Other, now.Other)))
 }
@@ -78,7 +78,7 @@ func hiddenTries(before, now harness.Replays) int {
 // rateBound returns the highest rate of failure that the counts do not rule out, with the confidence boundConfidence.
 // This is the upper limit of Clopper and Pearson: the rate at which so few failures are just too unlikely. For n passes
 // without a failure, it is about 3/n.
-func rateBound(c harness.Replays) float64 {
+func rateBound(c record.Replays) float64 {
 	const precision = 1e-9
 	low, high := 0.0, 1.0
 	for high-low > precision {

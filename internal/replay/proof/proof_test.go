@@ -17,6 +17,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/run/experiment"
@@ -29,8 +31,8 @@ var (
 	pass      = experimenttest.Passes()
 	starved   = experimenttest.Starves()
 	undecided = experimenttest.Undecided("12 answers were not understood")
-	same      = experimenttest.Fails(harness.Signature{Property: "durability"})
-	other     = experimenttest.Fails(harness.Signature{Property: "node"})
+	same      = experimenttest.Fails(signature.Signature{Property: "durability"})
+	other     = experimenttest.Fails(signature.Signature{Property: "node"})
 
 	target = experiment.Target{Line: "durability"}
 )
@@ -50,7 +52,7 @@ func loopOn(store func(experiment.Spec) outcome) *experiment.Loop {
 // run runs a trial whose seeds take turns among the outcomes, unless it has its own runner.
 func run(t *testing.T, trial Trial, limits Limits, outcomes ...outcome) *Result {
 	trial.Target.Line = target.Line
-	trial.SaveBaseline = func(experiment.Spec, harness.Replays) error { return nil }
+	trial.SaveBaseline = func(experiment.Spec, record.Replays) error { return nil }
 	trial.Loop = cmp.Or(trial.Loop, &experiment.Loop{})
 	if trial.Loop.Runner == nil {
 		inTurn := func(spec experiment.Spec) outcome { return outcomes[int(spec.Test.Seed)%len(outcomes)] }
@@ -76,7 +78,7 @@ func TestLuckAgreesWithBruteForce(t *testing.T) {
 					early++
 				}
 			}
-			require.InDelta(t, early/all, Luck(harness.Replays{Tries: before, Found: found}, harness.Replays{Tries: runs - before}), 1e-12)
+			require.InDelta(t, early/all, Luck(record.Replays{Tries: before, Found: found}, record.Replays{Tries: runs - before}), 1e-12)
 		}
 	}
 }
@@ -105,8 +107,8 @@ func TestStoppingAsSoonAsPossibleSeldomConfirmsAnUnchangedBuild(t *testing.T) {
 }
 
 func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
-	before := harness.Replays{Tries: 24, Found: 8, Build: "old"}
-	withOthers := harness.Replays{Tries: 24, Found: 8, Other: 24}
+	before := record.Replays{Tries: 24, Found: 8, Build: "old"}
+	withOthers := record.Replays{Tries: 24, Found: 8, Other: 24}
 	for says, c := range map[string]struct {
 		trial Trial
 		count int
@@ -118,7 +120,7 @@ func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
 		},
 		"0 of 28 now":                      {Trial{Before: before, Loop: &experiment.Loop{Jobs: 3}}, 0, []outcome{pass}, checker.Valid},
 		"takes 16 passes":                  {Trial{Before: before}, 15, []outcome{pass}, checker.Unknown},
-		"takes 10 passes":                  {Trial{Before: harness.Replays{Tries: 50, Found: 50}}, 3, []outcome{pass}, checker.Unknown},
+		"takes 10 passes":                  {Trial{Before: record.Replays{Tries: 50, Found: 50}}, 3, []outcome{pass}, checker.Unknown},
 		"is not known":                     {Trial{}, 0, []outcome{pass}, checker.Unknown},
 		"the build that failed":            {Trial{Before: before, Build: "old"}, 40, []outcome{pass}, checker.Unknown},
 		"hardly served":                    {Trial{Before: before}, 80, []outcome{pass, starved}, checker.Unknown},
@@ -193,14 +195,14 @@ func TestAFrequentOtherBugDoesNotCutAMeasurementShort(t *testing.T) {
 
 func TestLuckAllowsForLaterFailures(t *testing.T) {
 	// Fisher's lady tastes eight cups, and gets at least three of four right in 17 of 70 ways.
-	require.InDelta(t, 17.0/70, Luck(harness.Replays{Tries: 4, Found: 3}, harness.Replays{Tries: 4, Found: 1}), 1e-12)
+	require.InDelta(t, 17.0/70, Luck(record.Replays{Tries: 4, Found: 3}, record.Replays{Tries: 4, Found: 1}), 1e-12)
 }
 
 func TestTheRateBoundIsThatOfClopperAndPearson(t *testing.T) {
-	require.InDelta(t, 1-math.Pow(0.05, 1.0/20), rateBound(harness.Replays{Tries: 20}), 1e-6)
-	require.InDelta(t, 0.2161, rateBound(harness.Replays{Tries: 20, Found: 1}), 1e-4)
-	require.InDelta(t, 1, rateBound(harness.Replays{}), 1e-6)
-	require.Equal(t, "1 in 334", formatRate(rateBound(harness.Replays{Tries: 1000})))
+	require.InDelta(t, 1-math.Pow(0.05, 1.0/20), rateBound(record.Replays{Tries: 20}), 1e-6)
+	require.InDelta(t, 0.2161, rateBound(record.Replays{Tries: 20, Found: 1}), 1e-4)
+	require.InDelta(t, 1, rateBound(record.Replays{}), 1e-6)
+	require.Equal(t, "1 in 334", formatRate(rateBound(record.Replays{Tries: 1000})))
 }
 
 func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
@@ -274,7 +276,7 @@ func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
 		})
 		loop.Jobs = 2
 		loop.Deadline = time.Now().Add(3 * time.Minute)
-		spec := experiment.Spec{Test: harness.Test{Runtime: harness.Virtual}}
+		spec := experiment.Spec{Test: harness.Test{Runtime: record.Virtual}}
 
 		r := run(t, Trial{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
 		require.Equal(t, loop.Deadline, time.Now())
@@ -285,18 +287,18 @@ func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
 }
 
 func TestTheFailingBuildIsKnownByItsRecordedSeed(t *testing.T) {
-	baseline := harness.Replays{Tries: 9, Found: 9}
+	baseline := record.Replays{Tries: 9, Found: 9}
 	for name, c := range map[string]struct {
 		now                  outcome
 		digest               string
-		before               harness.Replays
+		before               record.Replays
 		isFailing, isExample bool
 	}{
 		"it repeats":                   {same, "recorded", baseline, true, false},
-		"it fails on another course":   {same, "other", harness.Replays{}, true, true},
+		"it fails on another course":   {same, "other", record.Replays{}, true, true},
 		"the same, after a baseline":   {same, "other", baseline, false, true},
-		"it passes":                    {pass, "other", harness.Replays{}, false, false},
-		"it fails, but in another way": {other, "other", harness.Replays{}, false, true},
+		"it passes":                    {pass, "other", record.Replays{}, false, false},
+		"it fails, but in another way": {other, "other", record.Replays{}, false, true},
 	} {
 		c.now.Edit = func(r *experiment.Run) { r.Digest = c.digest }
 		trial := &Trial{Target: target, Before: c.before, Loop: loopOn(func(experiment.Spec) outcome { return c.now })}
@@ -320,10 +322,10 @@ func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {
 }
 
 func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
-	for first, want := range map[*outcome]error{&same: nil, &pass: harness.ErrDiskFull} {
+	for first, want := range map[*outcome]error{&same: nil, &pass: runner.ErrDiskFull} {
 		store := func(spec experiment.Spec) outcome {
 			if spec.Test.Seed > 1 {
-				return outcome{Err: harness.ErrDiskFull}
+				return outcome{Err: runner.ErrDiskFull}
 			}
 			return *first
 		}
@@ -335,7 +337,7 @@ func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
 func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	trial := Trial{Target: target, Before: harness.Replays{Tries: 9, Found: 9}}
+	trial := Trial{Target: target, Before: record.Replays{Tries: 9, Found: 9}}
 	trial.Loop = loopOn(func(experiment.Spec) outcome { return pass })
 	r, err := trial.Run(ctx, Limits{Count: 99}, func(r *Result) {
 		if len(r.Tries) == 50 {
@@ -347,13 +349,13 @@ func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 }
 
 func TestADoubtBesideAKnownFailureIsNoViolation(t *testing.T) {
-	doubtful := experimenttest.Fails(harness.Signature{Property: "node"}, signature.Unchecked)
-	r := run(t, Trial{Before: harness.Replays{Tries: 9, Found: 9}, Target: knowing("node")}, Limits{Count: 40}, pass, doubtful)
+	doubtful := experimenttest.Fails(signature.Signature{Property: "node"}, signature.Unchecked)
+	r := run(t, Trial{Before: record.Replays{Tries: 9, Found: 9}, Target: knowing("node")}, Limits{Count: 40}, pass, doubtful)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 }
 
 func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) {
-	s := harness.Signature{Property: signature.Node, Symptom: signature.Panic, Fault: signature.Kill}
+	s := signature.Signature{Property: signature.Node, Symptom: signature.Panic, Fault: signature.Kill}
 	r := &experiment.Run{Result: experimenttest.Fails(s).Result}
 	for recorded, want := range map[string]bool{
 		"node: panic": true, "node: panic, after a power cut": true, "node: panic, with no crash before": false,
@@ -363,7 +365,7 @@ func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) 
 }
 
 func TestAnOutdatedBaselineConfirmsNoFixUntilItIsMeasuredAgain(t *testing.T) {
-	outdated := Trial{Outdated: harness.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml"}
+	outdated := Trial{Outdated: record.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml"}
 
 	r := run(t, outdated, Limits{}, pass)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/tally"
 	"senkei/nemesis"
@@ -22,12 +22,12 @@ type Result struct {
 	Places      []Try `json:"places,omitempty"` // not part of the rate; see places.go
 	Interrupted bool  `json:"interrupted,omitempty"`
 	// IsMeasurement is set if there was no other build to compare with. Before is then the new baseline.
-	IsMeasurement  bool            `json:"measurement"`
-	Before         harness.Replays `json:"before"`
-	Now            harness.Replays `json:"now"`
-	Warnings       []string        `json:"warnings,omitempty"`
-	Bug            string          `json:"-"` // see [Trial.Bug]
-	MeasureCommand string          `json:"-"` // set if the trial began with a [Trial.Outdated] baseline
+	IsMeasurement  bool           `json:"measurement"`
+	Before         record.Replays `json:"before"`
+	Now            record.Replays `json:"now"`
+	Warnings       []string       `json:"warnings,omitempty"`
+	Bug            string         `json:"-"` // see [Trial.Bug]
+	MeasureCommand string         `json:"-"` // set if the trial began with a [Trial.Outdated] baseline
 
 	failure        string
 	isFailingBuild bool
@@ -63,9 +63,9 @@ func (r *Result) Tally() *tally.Tally {
 func (r *Result) isComparison() bool { return !r.IsMeasurement && r.Now.Found == 0 }
 
 // worstCase returns the counts of the tries, with those that may hide the failure as failures.
-func (r *Result) worstCase() harness.Replays {
+func (r *Result) worstCase() record.Replays {
 	hidden := hiddenTries(r.Before, r.Now)
-	return harness.Replays{Tries: r.Now.Tries + hidden, Found: r.Now.Found + hidden}
+	return record.Replays{Tries: r.Now.Tries + hidden, Found: r.Now.Found + hidden}
 }
 
 // Luck returns the chance of so good a result without a fix. It is 1 if a try failed, or there is no baseline.
@@ -77,7 +77,7 @@ func (r *Result) Luck() float64 {
 	}
 
 	worst := r.worstCase()
-	amongAll := Luck(amongAllTries(r.Before), harness.Replays{Tries: r.Now.Total(), Found: worst.Found})
+	amongAll := Luck(amongAllTries(r.Before), record.Replays{Tries: r.Now.Total(), Found: worst.Found})
 	return max(Luck(r.Before, r.Now), Luck(r.Before, worst), amongAll)
 }
 
@@ -164,7 +164,7 @@ func (r *Result) TriesAdvised() int {
 
 // Starves reports whether the share of starved tries exceeds that of the baseline by more than a quarter.
 func (r *Result) Starves() bool {
-	share := func(c harness.Replays) float64 { return float64(c.Starved) / float64(max(1, c.Starved+c.Tries)) }
+	share := func(c record.Replays) float64 { return float64(c.Starved) / float64(max(1, c.Starved+c.Tries)) }
 	return share(r.Now) > share(r.Before)+0.25
 }
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
 )
@@ -43,9 +43,9 @@ type Trial struct {
 	Target experiment.Target
 
 	// Before is the stored baseline. Without a failure in it, there is none.
-	Before harness.Replays
+	Before record.Replays
 	// SaveBaseline stores a new baseline for the scenario. It is nil if the baseline cannot change.
-	SaveBaseline func(scenario experiment.Spec, baseline harness.Replays) error
+	SaveBaseline func(scenario experiment.Spec, baseline record.Replays) error
 
 	// IsFailingBuild is set if the build is known to be the one that failed.
 	IsFailingBuild bool
@@ -56,7 +56,7 @@ type Trial struct {
 
 	// Outdated is a stored baseline that cannot confirm a fix, because it was measured under other rules. It only
 	// says how many tries the failure may need. MeasureCommand is the command line that replaces it.
-	Outdated       harness.Replays
+	Outdated       record.Replays
 	MeasureCommand string
 	// Caveats holds warnings that go with a confirmation.
 	Caveats []string
@@ -178,7 +178,7 @@ type tryKind struct {
 // trySeeds makes the tries that the rate counts, from the seed first on. They replace any earlier ones.
 func (p *player) trySeeds(ctx context.Context, first uint64, progress func(*Result)) error {
 	r := p.result
-	r.Tries, r.Now, r.fired = nil, harness.Replays{}, firings{}
+	r.Tries, r.Now, r.fired = nil, record.Replays{}, firings{}
 	p.nextSeed, p.underWay, p.examples = first, 0, nil
 
 	err := experiment.Play(ctx, p.Loop, experiment.Series[uint64]{
@@ -295,7 +295,7 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 }
 
 // newBaseline combines the stored counts with those of a measurement that began at the seed first.
-func (t Trial) newBaseline(now harness.Replays, first uint64) harness.Replays {
+func (t Trial) newBaseline(now record.Replays, first uint64) record.Replays {
 	switch {
 	case !t.IsFailingBuild && now.Found == 0 && t.Build == "": // these passes may be those of a fix
 		return t.Before

@@ -3,6 +3,7 @@ package proof
 import (
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
@@ -73,7 +74,7 @@ func newTry(run *experiment.Run, target experiment.Target) Try {
 }
 
 // addTo counts the try under its outcome.
-func (t Try) addTo(counts *harness.Replays) {
+func (t Try) addTo(counts *record.Replays) {
 	switch {
 	case t.CameBack:
 		counts.Tries++

@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/checkout"
 	"senkei/internal/run/binaries"
@@ -50,7 +51,7 @@ type Recording struct {
 	// Scenario is set if only the file of a scenario was named. Dir is then empty.
 	Scenario *Scenario
 	// Test is as recorded. It is zero for a plan without a run.
-	Test harness.Test
+	Test record.Record
 	// Setup names the store on which to repeat the run, with paths that hold in the working directory.
 	Setup runsetup.Options
 	// Warning is set if that store is not in the current checkout.
@@ -85,9 +86,9 @@ func (r *Recording) Target() experiment.Target {
 // ChangesRuntime reports whether the run is repeated on another runtime than it was recorded on.
 func (r *Recording) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Runtime != r.Test.Runtime }
 
-// HasOtherRules reports whether the run was recorded under another [harness.RulesVersion] than the current one. It does
+// HasOtherRules reports whether the run was recorded under another [record.RulesVersion] than the current one. It does
 // not apply to a plan or to the file of a scenario.
-func (r *Recording) HasOtherRules() bool { return r.Test.RulesVersion != harness.RulesVersion }
+func (r *Recording) HasOtherRules() bool { return r.Test.RulesVersion != record.RulesVersion }
 
 // RemainingBug returns the run's built-in bug, unless the user has chosen another store or other settings. A replay
 // builds that bug in again, so its passes cannot be due to a fix.
@@ -112,7 +113,7 @@ func Open(what string, given runsetup.Options) (*Recording, error) {
 		return nil, usage.Wrap(err)
 	}
 	switch simulate := isSimulation(given.Runtime); {
-	case r.Test.Runtime == harness.Maelstrom:
+	case r.Test.Runtime == record.Maelstrom:
 		return nil, usage.Errorf("%s is a run of Maelstrom nodes, whose messages cannot be replayed; "+
 			"to run the test again: %s", r.Dir, r.Test.Replay)
 	case simulate && r.Kind == Live:
@@ -123,7 +124,7 @@ func Open(what string, given runsetup.Options) (*Recording, error) {
 	case given.Runtime != "":
 		r.Kind = Live
 	}
-	hasPrograms := r.Kind == Live || r.Test.Runtime == harness.Virtual
+	hasPrograms := r.Kind == Live || r.Test.Runtime == record.Virtual
 	if !hasPrograms && given.System != "" && given.System != systems.Reference {
 		return nil, usage.Errorf("--system does not apply to %s, whose nodes are state machines; "+
 			"a plan takes another program with --node", what)
@@ -136,7 +137,7 @@ func Open(what string, given runsetup.Options) (*Recording, error) {
 }
 
 // Locate returns the directory and the test of the run that "what" names. Unlike [Open], it needs none of the store's files.
-func Locate(what string) (harness.Dir, harness.Test, error) {
+func Locate(what string) (harness.Dir, record.Record, error) {
 	dir := resolveLinks(what)
 	if checkout.IsFile(what) {
 		dir = resolveLinks(filepath.Dir(what))
@@ -149,7 +150,7 @@ func Locate(what string) (harness.Dir, harness.Test, error) {
 }
 
 func isSimulation(runtime string) bool {
-	return runtime == harness.Simulated || runtime == harness.Virtual
+	return runtime == record.Simulated || runtime == record.Virtual
 }
 
 // identify returns the run that "what" names, without its Setup.
@@ -185,7 +186,7 @@ func identify(what string) (*Recording, error) {
 		r.Kind = Planned
 	case err != nil:
 		return nil, err
-	case r.Test.Runtime == harness.Simulated && r.Test.OpsPerKey == 0: // the run of a plan has no workload settings
+	case r.Test.Runtime == record.Simulated && r.Test.OpsPerKey == 0: // the run of a plan has no workload settings
 		return nil, fmt.Errorf("%s was saved without its plan; to run it again: %s", r.Dir, r.Test.Replay)
 	case isSimulation(r.Test.Runtime):
 		r.Kind = Simulated

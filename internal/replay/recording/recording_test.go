@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/checkout"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/systems"
@@ -52,17 +53,25 @@ func tree(t *testing.T) func(string) string {
 func saveRun(t *testing.T, dir string, test harness.Test) string {
 	require.NoError(t, os.MkdirAll(dir, 0o755))
 	test.Name = "kv-register"
-	require.NoError(t, harness.Dir(dir).WriteTest(test))
+	require.NoError(t, harness.Dir(dir).WriteTest(record.Record{Test: test}))
 	return dir
 }
 
 func TestARunFindsItsStoreInTheCurrentCheckout(t *testing.T) {
 	in := tree(t)
 	recordings := map[string]harness.Test{
-		"relative":     {WorkDir: in("old"), System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}},
-		"absolute":     {WorkDir: in("old"), System: in("old/test/system.yaml"), Binaries: []string{"kv=" + in("old/bin/kv")}},
-		"subfolder":    {WorkDir: in("old/test"), System: "system.yaml", Binaries: []string{"kv=../bin/kv"}},
-		"gone":         {WorkDir: in("ci"), System: in("ci/test/system.yaml"), Binaries: []string{"kv=bin/kv"}},
+		"relative": {
+			System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}, Provenance: record.Provenance{WorkDir: in("old")},
+		},
+		"absolute": {
+			System: in("old/test/system.yaml"), Binaries: []string{"kv=" + in("old/bin/kv")}, Provenance: record.Provenance{WorkDir: in("old")},
+		},
+		"subfolder": {
+			System: "system.yaml", Binaries: []string{"kv=../bin/kv"}, Provenance: record.Provenance{WorkDir: in("old/test")},
+		},
+		"gone": {
+			System: in("ci/test/system.yaml"), Binaries: []string{"kv=bin/kv"}, Provenance: record.Provenance{WorkDir: in("ci")},
+		},
 		"old relative": {System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}},
 		"old absolute": {System: in("old/test/system.yaml"), Binaries: []string{"kv=" + in("old/bin/kv")}},
 	}
@@ -93,7 +102,9 @@ func TestARunFindsItsStoreInTheCurrentCheckout(t *testing.T) {
 
 func TestAMissingFileNamesItsFlag(t *testing.T) {
 	in := tree(t)
-	run := saveRun(t, in("empty/run"), harness.Test{WorkDir: in("ci"), System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}})
+	run := saveRun(t, in("empty/run"), harness.Test{
+		System: "test/system.yaml", Binaries: []string{"kv=bin/kv"}, Provenance: record.Provenance{WorkDir: in("ci")},
+	})
 	given := runsetup.Options{Test: harness.Test{System: in("new/test/system.yaml"), Binaries: []string{"kv=" + in("usr/bin/kv")}}}
 	for workDir, flag := range map[string]string{"empty": "--system", "other": "--system", "unbuilt": "--binary kv="} {
 		t.Chdir(in(workDir))
@@ -110,7 +121,9 @@ func TestComposeFilesComeFromTheCurrentCheckout(t *testing.T) {
 	for _, path := range []string{"old/compose.yaml", "old/test/ci.yaml", "new/compose.yaml", "new/test/ci.yaml"} {
 		require.NoError(t, os.WriteFile(in(path), nil, 0o644))
 	}
-	test := harness.Test{WorkDir: in("old"), System: "etcd", Compose: []string{in("old/compose.yaml"), "test/ci.yaml"}}
+	test := harness.Test{
+		System: "etcd", Compose: []string{in("old/compose.yaml"), "test/ci.yaml"}, Provenance: record.Provenance{WorkDir: in("old")},
+	}
 	t.Chdir(in("new/bin"))
 	r, err := Open(saveRun(t, in("old/store/run"), test), runsetup.Options{})
 	require.NoError(t, err)
@@ -122,7 +135,9 @@ func TestAnInstalledProgramStaysWhereItIs(t *testing.T) {
 	in := tree(t)
 	t.Chdir(in("new"))
 	for _, system := range []string{"etcd", "test/system.yaml"} {
-		test := harness.Test{WorkDir: in("old"), System: system, Binaries: []string{"kv=" + in("usr/bin/kv")}}
+		test := harness.Test{
+			System: system, Binaries: []string{"kv=" + in("usr/bin/kv")}, Provenance: record.Provenance{WorkDir: in("old")},
+		}
 		r, err := Open(saveRun(t, "run", test), runsetup.Options{})
 		require.NoError(t, err)
 		require.Equal(t, test.Binaries, r.Setup.Binaries)
@@ -143,7 +158,9 @@ func TestAPlanFindsTheProgramOfItsNodes(t *testing.T) {
 func TestAProgramMovesWithoutASharedDescription(t *testing.T) {
 	in := tree(t)
 	t.Chdir(in("other"))
-	test := harness.Test{WorkDir: in("old"), System: in("unbuilt/test/system.yaml"), Binaries: []string{"kv=bin/kv"}}
+	test := harness.Test{
+		System: in("unbuilt/test/system.yaml"), Binaries: []string{"kv=bin/kv"}, Provenance: record.Provenance{WorkDir: in("old")},
+	}
 	r, err := Open(saveRun(t, "run", test), runsetup.Options{})
 	require.NoError(t, err)
 	require.Equal(t, test.System, r.Setup.System)

@@ -19,7 +19,10 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/output"
 	"senkei/internal/base/schema"
 	"senkei/internal/base/yamlread"
 	"senkei/internal/run/experiment"
@@ -33,18 +36,18 @@ import (
 // A Scenario holds the settings and the faults under which a failure occurs. It has no seed, and does not depend on the
 // course of any one run.
 type Scenario struct {
-	Failure string          // the signature
-	Before  harness.Replays // how often the failing build failed
-	Version string          // of the Senkei that measured Before; it may be empty
-	Known   []string        // the signatures of other failures, which do not stand in the way of a fix
-	// RulesVersion is the [harness.RulesVersion] under which Before was measured.
+	Failure string         // the signature
+	Before  record.Replays // how often the failing build failed
+	Version string         // of the Senkei that measured Before; it may be empty
+	Known   []string       // the signatures of other failures, which do not stand in the way of a fix
+	// RulesVersion is the [record.RulesVersion] under which Before was measured.
 	RulesVersion int
 	experiment.Spec
 }
 
 // IsOutdated reports whether s.Before was measured under other rules than the current ones, or by an unknown version of
 // Senkei. A pass may then be due to Senkei, and not to a fix.
-func (s Scenario) IsOutdated() bool { return s.Version == "" || s.RulesVersion != harness.RulesVersion }
+func (s Scenario) IsOutdated() bool { return s.Version == "" || s.RulesVersion != record.RulesVersion }
 
 const (
 	// ScenarioMark begins each scenario that Senkei writes.
@@ -58,7 +61,7 @@ const (
 // scenarioFile is the YAML of a scenario. Users commit these files, so the names must not change.
 type scenarioFile struct {
 	Failure      string          `yaml:"failure"`
-	Before       harness.Replays `yaml:"before"`
+	Before       record.Replays  `yaml:"before"`
 	Version      string          `yaml:"version,omitempty"`
 	RulesVersion int             `yaml:"rules_version,omitempty"`
 	Checksum     string          `yaml:"checksum,omitempty"` // of the load and the faults under which Before was measured
@@ -157,8 +160,8 @@ func settingsOf(t harness.Test) (settings map[string]any, _ error) {
 		return nil, err
 	}
 
-	// Each run gets its own seed, and the faults give their kinds. JSON has the other four even when they are empty.
-	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started", "observed"}
+	// Each run gets its own seed, and the faults give their kinds. JSON has the other three even when they are empty.
+	ofOneRun := []string{"seed", "nemesis", "replay", "version", "started"}
 	maps.DeleteFunc(settings, func(name string, _ any) bool { return slices.Contains(ofOneRun, name) })
 	return settings, nil
 }
@@ -183,7 +186,7 @@ func mapPaths(t *harness.Test, replace func(string) string) {
 
 // readScenario reads a scenario, and makes its paths absolute.
 func readScenario(path string) (*Scenario, error) {
-	s, err := harness.ReadFile(path, parseScenario)
+	s, err := rundir.ReadFile(path, parseScenario)
 	if err != nil {
 		return nil, usage.Errorf("%w\nExpected a scenario, as `senkei replay RUN --save FILE` writes it", err)
 	}
@@ -255,12 +258,12 @@ func parseSettings(settings map[string]any) (t harness.Test, _ error) {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	var stored harness.StoredTest
+	var stored record.StoredTest
 	if err := decoder.Decode(&stored); err != nil {
 		return t, err
 	}
 
-	t = stored.Migrate()
+	t = stored.Migrate().Test
 	if t.System == "" || t.Runtime == "" || len(t.Nodes) == 0 || !filepath.IsLocal(t.Name) {
 		return t, errors.New("they need a plain name, a system, a runtime and nodes")
 	}
@@ -286,7 +289,7 @@ func openScenario(path string) (*Recording, error) {
 		return nil, fmt.Errorf("%s: this scenario has never failed, so it tests nothing", path)
 	}
 	s.Before.Build = ""
-	r := &Recording{Scenario: s, Test: s.Test, Known: s.Known, file: path}
+	r := &Recording{Scenario: s, Test: record.Record{Test: s.Test}, Known: s.Known, file: path}
 	if isSimulation(s.Test.Runtime) {
 		r.Kind = Simulated
 	}
@@ -348,15 +351,15 @@ func isSameStore(a, b string) bool {
 
 // KeepScenario keeps spec with the run as the scenario of its failure, together with a baseline and the version of Senkei
 // that measured it. It does nothing without a try. A scenario's own file does not change: only r.Scenario gets the baseline.
-func (r *Recording) KeepScenario(spec experiment.Spec, before harness.Replays, version string) error {
+func (r *Recording) KeepScenario(spec experiment.Spec, before record.Replays, version string) error {
 	if before.Tries == 0 {
 		return nil
 	}
 	if r.Scenario != nil {
-		r.Scenario.Before, r.Scenario.Version, r.Scenario.RulesVersion = before, version, harness.RulesVersion
+		r.Scenario.Before, r.Scenario.Version, r.Scenario.RulesVersion = before, version, record.RulesVersion
 		return nil
 	}
 
-	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, RulesVersion: harness.RulesVersion, Spec: spec}
-	return harness.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
+	s := Scenario{Failure: r.Target().Line, Before: before, Version: version, RulesVersion: record.RulesVersion, Spec: spec}
+	return output.WriteFile(r.path(scenarioName), func(w io.Writer) error { return s.Write(w, string(r.Dir)) })
 }

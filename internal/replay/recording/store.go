@@ -14,6 +14,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
@@ -38,11 +39,11 @@ type storeFile struct {
 
 // chooseStore sets r.Setup from the recorded settings and the given ones; see [Open].
 func (r *Recording) chooseStore(given runsetup.Options) error {
-	if err := harness.CheckDiskModel(given.Disk); err != nil {
+	if err := record.CheckDiskModel(given.Disk); err != nil {
 		return usage.Wrap(err)
 	}
 
-	t := r.Test
+	t := r.Test.Test
 	r.Setup = runsetup.Options{Pack: given.Pack, ComposeAllow: given.ComposeAllow, Test: harness.Test{
 		System: cmp.Or(given.System, t.System), Runtime: cmp.Or(given.Runtime, t.Runtime),
 		Bug: t.Bug, NodeArgs: t.NodeArgs, Isolation: t.Isolation, Set: overridden(t.Set, given.Set),
@@ -272,7 +273,7 @@ func timeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
 }
 
 func (r *Recording) describeReference() string {
-	if r.Setup.Runtime == harness.Virtual || r.Setup.Bug != "" && r.Kind == Live {
+	if r.Setup.Runtime == record.Virtual || r.Setup.Bug != "" && r.Kind == Live {
 		if root, err := binaries.SourceRoot(); err == nil {
 			return "Building the reference store from " + root
 		}
@@ -307,7 +308,7 @@ func (r *Recording) describe(sys systems.System) []string {
 	}
 	lines := []string{fmt.Sprintf("Store: %s, %s", sys.Name, origin)}
 	packages := sys.PackagesToBuild(r.Setup.Runtime)
-	if r.Setup.Runtime == harness.Virtual {
+	if r.Setup.Runtime == record.Virtual {
 		packages = sys.Description.Packages()
 	}
 	lines = append(lines, describeBuilds(checkout.Absolute(filepath.Dir(r.Setup.System)), packages)...)

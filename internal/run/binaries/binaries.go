@@ -14,9 +14,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"senkei/harness"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
 	"senkei/internal/base/gocmd"
 	"senkei/internal/run/systems"
@@ -51,7 +51,7 @@ func Find(ctx context.Context, bug, runtime string, sys *systems.System) (b Set,
 		}
 		b.Agent, err = b.provide(ctx, "senkei-agent", "", on)
 	}
-	if err == nil && sys.IsReference() && runtime != harness.Simulated {
+	if err == nil && sys.IsReference() && runtime != record.Simulated {
 		b.Node, err = b.provide(ctx, "senkei-node", bug, on)
 	}
 	if err == nil {

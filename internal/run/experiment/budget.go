@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness"
+	"senkei/harness/record"
 )
 
 // This file ends a run that overstays the budget of its loop.
@@ -84,7 +84,7 @@ func (r *Run) MarkOverstayed(busiest string) {
 
 	// An interruption that is a run's only problem is harmless. With a second one, "senkei check" too finds the run
 	// undecided. The verdict above stands even if the run was ended before it wrote its test.
-	_ = r.EditTest(func(t *harness.Test) {
+	_ = r.EditTest(func(t *record.Record) {
 		if !t.Interrupted {
 			t.Interrupted = true
 			t.Problems = append(t.Problems, "the run was interrupted")

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
 	"senkei/internal/gosim/job"
 )
 
@@ -21,11 +23,11 @@ const inputVersion = 1
 // It lacks a spec's operations, because the run's history holds the same ones. It lacks the probe, because a replay
 // repeats the run from which the probe branched.
 type input struct {
-	Version       int                `json:"version"`
-	Test          harness.StoredTest `json:"test"`
-	Faults        []job.Step         `json:"faults"`
-	Disks         bool               `json:"disks,omitempty"`
-	FollowsLeader bool               `json:"follows_leader,omitempty"`
+	Version       int               `json:"version"`
+	Test          record.StoredTest `json:"test"`
+	Faults        []job.Step        `json:"faults"`
+	Disks         bool              `json:"disks,omitempty"`
+	FollowsLeader bool              `json:"follows_leader,omitempty"`
 }
 
 // Save stores s in the directory of its run, which must not have begun.
@@ -40,16 +42,16 @@ func (s Spec) Save(dir harness.Dir) error {
 	settings.Defined = s.Faults.Definitions()
 
 	stored := input{
-		Version: inputVersion, Test: harness.StoredTest{Test: settings}, Faults: steps,
+		Version: inputVersion, Test: record.StoredTest{Record: record.Record{Test: settings}}, Faults: steps,
 		Disks: s.Disks, FollowsLeader: s.FollowsLeader,
 	}
-	return harness.WriteJSON(filepath.Join(string(dir), InputFile), stored)
+	return rundir.WriteJSON(filepath.Join(string(dir), InputFile), stored)
 }
 
 // ReadSpec returns the spec that the run in dir has stored. The error wraps [io/fs.ErrNotExist] if the run is of a
 // release that stored none.
 func ReadSpec(dir harness.Dir) (Spec, error) {
-	return harness.ReadFile(filepath.Join(string(dir), InputFile), func(r io.Reader) (Spec, error) {
+	return rundir.ReadFile(filepath.Join(string(dir), InputFile), func(r io.Reader) (Spec, error) {
 		var stored input
 		if err := json.NewDecoder(r).Decode(&stored); err != nil {
 			return Spec{}, err

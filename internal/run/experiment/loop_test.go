@@ -11,6 +11,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
@@ -20,7 +22,7 @@ import (
 // seeds returns a simulated spec for each of the seeds 1 to n.
 func seeds(n int) (specs []experiment.Spec) {
 	for seed := range uint64(n) {
-		specs = append(specs, experiment.Spec{Test: harness.Test{Runtime: harness.Virtual, Seed: seed + 1}})
+		specs = append(specs, experiment.Spec{Test: harness.Test{Runtime: record.Virtual, Seed: seed + 1}})
 	}
 	return specs
 }
@@ -81,15 +83,15 @@ func TestRunsUnderWayArriveAfterAStop(t *testing.T) {
 
 func TestAnErrorOutranksAnEarlierStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runner := &experimenttest.Runner{Store: func(spec experiment.Spec) experimenttest.Outcome {
+		failing := &experimenttest.Runner{Store: func(spec experiment.Spec) experimenttest.Outcome {
 			if spec.Test.Seed == 2 {
-				return experimenttest.Outcome{Takes: time.Minute, Err: harness.ErrDiskFull}
+				return experimenttest.Outcome{Takes: time.Minute, Err: runner.ErrDiskFull}
 			}
 			return experimenttest.Passes()
 		}}
 		stop := func(*experiment.Run) error { return experiment.ErrStop }
-		err := (&experiment.Loop{Runner: runner, Jobs: 2}).Each(t.Context(), seeds(5), stop)
-		require.ErrorIs(t, err, harness.ErrDiskFull)
+		err := (&experiment.Loop{Runner: failing, Jobs: 2}).Each(t.Context(), seeds(5), stop)
+		require.ErrorIs(t, err, runner.ErrDiskFull)
 	})
 }
 
@@ -134,10 +136,10 @@ func TestARunIsEndedOnlyIfItIsMuchSlowerThanUsual(t *testing.T) {
 		usual, last    time.Duration
 		wantOverstayed bool
 	}{
-		"within the least patience": {harness.Virtual, time.Second, 29 * time.Second, false},
-		"beyond it":                 {harness.Virtual, time.Second, 31 * time.Second, true},
-		"on a store that is slow":   {harness.Virtual, 20 * time.Second, 3 * time.Minute, false},
-		"slow even for that store":  {harness.Virtual, 20 * time.Second, 4 * time.Minute, true},
+		"within the least patience": {record.Virtual, time.Second, 29 * time.Second, false},
+		"beyond it":                 {record.Virtual, time.Second, 31 * time.Second, true},
+		"on a store that is slow":   {record.Virtual, 20 * time.Second, 3 * time.Minute, false},
+		"slow even for that store":  {record.Virtual, 20 * time.Second, 4 * time.Minute, true},
 		"real nodes that recover":   {"docker", time.Second, 9 * time.Minute, false},
 		"real nodes that hang":      {"docker", time.Second, time.Hour, true},
 	} {

@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/trace"
@@ -67,7 +68,7 @@ func (r *Run) BriefReason() string {
 
 // AddRemark adds a note to the run's report that is no cause for a warning.
 func (r *Run) AddRemark(text string) error {
-	return r.EditTest(func(t *harness.Test) {
+	return r.EditTest(func(t *record.Record) {
 		t.Notes = append(t.Notes, text)
 		t.Remarks = append(t.Remarks, text)
 	})
@@ -76,11 +77,11 @@ func (r *Run) AddRemark(text string) error {
 // AddDoubt adds a warning to the run's report, and to r.Doubts.
 func (r *Run) AddDoubt(text string) error {
 	r.Doubts = append(r.Doubts, text)
-	return r.EditTest(func(t *harness.Test) { t.Notes = append(t.Notes, text) })
+	return r.EditTest(func(t *record.Record) { t.Notes = append(t.Notes, text) })
 }
 
 // EditTest changes the test.json of the run, if it has files. The next verdict and report then have the change.
-func (r *Run) EditTest(change func(*harness.Test)) error {
+func (r *Run) EditTest(change func(*record.Record)) error {
 	if r.Dir == "" {
 		return nil
 	}

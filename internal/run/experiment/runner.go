@@ -9,6 +9,7 @@ import (
 	"senkei/checker/parallel"
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/runner"
 	"senkei/internal/base/cmdline"
 )
 
@@ -40,7 +41,7 @@ type Observer interface {
 	// Startup receives a line of text whenever the start of the cluster advances.
 	Startup(line string)
 	// Snapshot receives the state of the run, repeatedly, once the history is being recorded.
-	Snapshot(harness.Snapshot)
+	Snapshot(runner.Snapshot)
 	// Finished is called when the run is over, even if it has failed. unsolicited is the number of HTTP responses
 	// that the store sent without a request.
 	Finished(unsolicited int64)
@@ -49,11 +50,11 @@ type Observer interface {
 // Silent is an Observer that ignores everything.
 type Silent struct{}
 
-func (Silent) Recording(harness.Dir)     {}
-func (Silent) KeyPrefix(string)          {}
-func (Silent) Startup(string)            {}
-func (Silent) Snapshot(harness.Snapshot) {}
-func (Silent) Finished(int64)            {}
+func (Silent) Recording(harness.Dir)    {}
+func (Silent) KeyPrefix(string)         {}
+func (Silent) Startup(string)           {}
+func (Silent) Snapshot(runner.Snapshot) {}
+func (Silent) Finished(int64)           {}
 
 // Judge checks the run in dir, and writes its reports. It may be called concurrently.
 type Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/reproduce"
@@ -54,7 +55,7 @@ func (s Spec) Recorded() reproduce.Recorded {
 
 // IsSimulated reports whether the run takes place on virtual time.
 func (s Spec) IsSimulated() bool {
-	return s.Test.Runtime == harness.Simulated || s.Test.Runtime == harness.Virtual
+	return s.Test.Runtime == record.Simulated || s.Test.Runtime == record.Virtual
 }
 
 // derive returns a copy of s that is about to be changed. The command that gave s does not give that copy.
@@ -141,7 +142,7 @@ const ControlTime = 4 * time.Second
 // Control returns the plainest run of s in which the store has to recover: it kills all nodes once. If they cannot
 // restart, it has no fault.
 func (s Spec) Control() Spec {
-	if s.Test.Crash == harness.CrashStop {
+	if s.Test.Crash == record.CrashStop {
 		return s.Plain(ControlTime, nil)
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"senkei"
 	"senkei/harness"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/compose"
 )
@@ -69,7 +70,7 @@ func Bundle(dir harness.Dir, p Parts) error {
 	if err := writeText(in("Dockerfile"), senkei.Dockerfile); err != nil {
 		return err
 	}
-	return harness.WriteFile(in("docker-compose.yml"), func(w io.Writer) error { return compose.Write(w, p.Nodes) })
+	return output.WriteFile(in("docker-compose.yml"), func(w io.Writer) error { return compose.Write(w, p.Nodes) })
 }
 
 const script = `#!/bin/sh
@@ -81,7 +82,7 @@ exec "$here/bin/senkei" replay "$here" --results "${TMPDIR:-/tmp}/senkei-reprodu
 `
 
 func writeText(path, text string) error {
-	return harness.WriteFile(path, func(w io.Writer) error { _, err := io.WriteString(w, text); return err })
+	return output.WriteFile(path, func(w io.Writer) error { _, err := io.WriteString(w, text); return err })
 }
 
 // copyExecutable copies a file and makes the copy executable. It creates the folders that the copy needs.
@@ -94,7 +95,7 @@ func copyExecutable(from, to string) error {
 		return fmt.Errorf("bundle %s: %w", from, err)
 	}
 	defer in.Close()
-	if err := harness.WriteFile(to, func(w io.Writer) error { _, err := io.Copy(w, in); return err }); err != nil {
+	if err := output.WriteFile(to, func(w io.Writer) error { _, err := io.Copy(w, in); return err }); err != nil {
 		return err
 	}
 	return os.Chmod(to, 0o755)

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/rundir"
 	"senkei/harness/verdict/expect"
 	"senkei/history"
@@ -75,11 +76,11 @@ func Read(dir harness.Dir) (Recorded, error) {
 }
 
 // newRecorded converts the records of a run. core may be nil.
-func newRecorded(t harness.Test, h history.History, applied nemesis.Schedule, core *checker.Core) Recorded {
+func newRecorded(t record.Record, h history.History, applied nemesis.Schedule, core *checker.Core) Recorded {
 	// A replay takes its expectations from the test, so it has no use for a step without a fault.
 	applied = slices.DeleteFunc(applied, func(s nemesis.Step) bool { return s.Fault == nil })
 	end := mainPhaseEnd(t, h.Ops, applied)
-	r := Recorded{Test: verbatimSettings(t), Violation: Violation{At: end}}
+	r := Recorded{Test: verbatimSettings(t.Test), Violation: Violation{At: end}}
 	r.Test.Time = harness.Duration(end)
 	if failedAt := time.Duration(t.ProgramOutcome.FailedAt); failedAt > 0 {
 		r.Violation.At = min(end, failedAt)
@@ -149,7 +150,7 @@ func sortByInjection(applied nemesis.Schedule, spans []history.Span) {
 
 // mainPhaseEnd returns the length of a replay's main phase. Test.Time is only the plan: a run may have gone on for an
 // overdue fault, or stopped at a violation long before.
-func mainPhaseEnd(t harness.Test, ops []history.Op, applied nemesis.Schedule) time.Duration {
+func mainPhaseEnd(t record.Record, ops []history.Op, applied nemesis.Schedule) time.Duration {
 	var lastFault, lastOp time.Duration
 	for _, step := range applied {
 		lastFault = max(lastFault, step.At+step.For)

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
@@ -21,10 +22,10 @@ func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
 		Promised: "sequential", Crash: "keeps-nothing", StaleReads: true,
 		Isolation: "repeatable-read", Level: "snapshot-isolation",
 	}
-	run := promise
+	run := record.Record{Test: promise}
 	run.Problems = []string{"n1 crashed"}
 	promise.Verbatim = true
-	require.Equal(t, promise, verbatimSettings(run))
+	require.Equal(t, promise, verbatimSettings(run.Test))
 }
 
 // stoppedRun returns a run of a hunt that stopped at a violation after 3 s, long before its planned end.
@@ -36,7 +37,7 @@ func stoppedRun(in history.Input, expected ...expect.Expectation) Recorded {
 		Faults: []history.Span{{ID: 4, Start: step.At, End: step.At + step.For}},
 	}
 	test := harness.Test{Clients: 1, Time: harness.Duration(time.Hour), Expect: expected}
-	return newRecorded(test, h, nemesis.Schedule{step}, nil)
+	return newRecorded(record.Record{Test: test}, h, nemesis.Schedule{step}, nil)
 }
 
 func TestReplayKeepsTheRecordedTimes(t *testing.T) {
@@ -76,14 +77,14 @@ func TestReplayOfAStoppedRunHasFinalReadsThatBackOff(t *testing.T) {
 func TestReplayOfAStoppedRunOmitsFaultsAfterItsViolation(t *testing.T) {
 	before, after := kill(time.Second, "", "n1"), kill(4*time.Second, "", "n1")
 	core := &checker.Core{Culprit: history.Op{End: 3 * time.Second}}
-	r := newRecorded(harness.Test{Clients: 1, FailFast: true}, history.History{}, nemesis.Schedule{before, after}, core)
+	r := newRecorded(record.Record{Test: harness.Test{Clients: 1, FailFast: true}}, history.History{}, nemesis.Schedule{before, after}, core)
 	require.Equal(t, nemesis.Schedule{before}, r.Faults)
 }
 
 func TestReplaySkipsARecordedStepWithoutAFault(t *testing.T) {
 	fault := kill(2*time.Second, "", "n1")
 	watch := nemesis.Step{For: time.Second, Expect: nemesis.Expectations{{Of: nemesis.ExpectLeader, Is: "one"}}}
-	r := newRecorded(harness.Test{Clients: 1}, history.History{}, nemesis.Schedule{watch, fault}, nil)
+	r := newRecorded(record.Record{Test: harness.Test{Clients: 1}}, history.History{}, nemesis.Schedule{watch, fault}, nil)
 	require.Equal(t, nemesis.Schedule{fault}, r.Faults)
 }
 
@@ -96,6 +97,6 @@ func TestFaultsThatBeganTogetherReplayInTheOrderOfTheirInjection(t *testing.T) {
 		{Kind: "kill", From: 2, Start: time.Second, Seen: 3, SeenAt: quick.At, To: history.Never},
 		{Kind: "kill", From: 1, Start: time.Second, Seen: 4, SeenAt: slow.At, To: history.Never},
 	}}
-	r := newRecorded(harness.Test{Clients: 1}, h, nemesis.Schedule{quick, slow}, nil)
+	r := newRecorded(record.Record{Test: harness.Test{Clients: 1}}, h, nemesis.Schedule{quick, slow}, nil)
 	require.Equal(t, slow.Fault, r.Faults[0].Fault)
 }

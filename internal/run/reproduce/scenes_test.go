@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -14,7 +15,10 @@ import (
 
 func TestAReplayRepeatsACommandAndCutsOffAPausedNode(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
-	test := harness.Test{Nodes: nodes, Clients: 1, Time: harness.Duration(time.Minute), Repeated: []time.Duration{time.Second}}
+	test := record.Record{
+		Test:    record.Test{Nodes: nodes, Clients: 1, Time: harness.Duration(time.Minute)},
+		Outcome: record.Outcome{Repeated: []time.Duration{time.Second}},
+	}
 	repeated := history.Op{Node: "n3", Start: time.Second, In: history.Input{F: history.Write, Key: "k1", Value: "1"}}
 	isolation := nemesis.Partition{Shape: nemesis.Isolate, Targets: nemesis.Targets{Names: nodes[:1]}}
 	r := newRecorded(test, history.History{Ops: []history.Op{repeated}}, nemesis.Schedule{{Led: "n1", Fault: isolation}}, nil)

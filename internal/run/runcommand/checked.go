@@ -11,7 +11,9 @@ import (
 	"senkei/checker/pipeline"
 	"senkei/checker/specs"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/harness/report"
+	"senkei/harness/verdict"
 	"senkei/harness/verdict/signature"
 	"senkei/history/formats"
 	"senkei/internal/base/cmdline"
@@ -55,7 +57,7 @@ func CheckFile(ctx context.Context, path string, req pipeline.Request, reportCom
 	}
 
 	c := Checked{
-		Result: harness.ResultOf(r), Model: r.Model, Input: &r.Account, Reservation: r.Reservation, Reading: r.Reading(),
+		Result: verdict.ResultOf(r), Model: r.Model, Input: &r.Account, Reservation: r.Reservation, Reading: r.Reading(),
 	}
 	c.WriteErr = errors.Join(r.Unwritten, r.Close())
 	if r.Unwritten == nil {
@@ -94,7 +96,7 @@ func (c Checked) WriteJSON(w io.Writer) error {
 	// Both embedded structs have the JSON fields "verdict" and "notes", and encoding/json might drop those or pick the
 	// wrong ones. So the outer struct overrides them. The alias keeps the second from hiding the field Report.
 	type levels = isolation.Report
-	return harness.EncodeJSON(w, struct {
+	return rundir.EncodeJSON(w, struct {
 		Verdict string `json:"verdict"`
 		Checked
 		*levels

@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record/rundir"
 	"senkei/internal/run/runtimes"
 )
 
@@ -15,11 +16,11 @@ import (
 func HealScope(runs []string) (*owner.Judge, error) {
 	var recorded []harness.Test
 	for _, run := range runs {
-		if history, isRun, _ := harness.Locate(run); isRun {
+		if history, isRun, _ := rundir.Locate(run); isRun {
 			run = filepath.Dir(history)
 		}
 		if t, err := harness.Dir(run).ReadTest(); err == nil {
-			recorded = append(recorded, t)
+			recorded = append(recorded, t.Test)
 		}
 	}
 

@@ -8,11 +8,12 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/internal/run/runtimes"
 )
 
 func TestAFolderSelectsTheRunOfItsOwner(t *testing.T) {
-	test := harness.Test{Owner: "ours", Started: time.Unix(1e9, 0)}
+	test := harness.Test{Started: time.Unix(1e9, 0), Provenance: record.Provenance{Owner: "ours"}}
 	prefix := runtimes.RunNamePrefix(test.Started)
 	dirs := []owner.Dir{{Run: prefix + "a", Owner: "ours"}, {Run: prefix + "b", Owner: "theirs"}}
 

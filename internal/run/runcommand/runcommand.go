@@ -14,6 +14,8 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record"
+	"senkei/harness/verdict"
 	"senkei/internal/maelstrom"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
@@ -140,12 +142,12 @@ func (r *Prepared) NewRunner(
 
 // Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output
 // file could not be written, it returns the result together with the error.
-func Judge(ctx context.Context, dir harness.Dir, workload string, o harness.JudgeOptions) (harness.Result, error) {
+func Judge(ctx context.Context, dir harness.Dir, workload string, o verdict.Options) (harness.Result, error) {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return harness.Result{}, err
 	}
-	if t.Runtime == harness.Maelstrom && workload == "" {
+	if t.Runtime == record.Maelstrom && workload == "" {
 		return maelstrom.Judge(ctx, dir, o)
 	}
 	w, err := usage.FindWorkload(cmp.Or(workload, t.Workload))
@@ -156,5 +158,5 @@ func Judge(ctx context.Context, dir harness.Dir, workload string, o harness.Judg
 		return harness.Result{}, usage.Errorf("--workload %s would leave this run's history unchecked; omit it", w.Name)
 	}
 	o.Properties = harness.RunProperties()
-	return harness.JudgeWith(ctx, dir, w, o)
+	return verdict.Judge(ctx, dir, w, o)
 }

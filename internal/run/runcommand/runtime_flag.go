@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/runtimes"
 )
 
@@ -16,21 +16,21 @@ func AddRuntimeFlag(flags *pflag.FlagSet, name *string, defaultName, usage strin
 }
 
 // runtimeValue is the value of --runtime. Users choose both simulations with "sim", and the setup of a run then replaces
-// that name with harness.Virtual if it simulates Go programs. The flag neither accepts nor shows the replacement, so
+// that name with record.Virtual if it simulates Go programs. The flag neither accepts nor shows the replacement, so
 // that the result of [Args] can be parsed again.
 type runtimeValue string
 
 func (v *runtimeValue) Type() string { return "string" }
 
 func (v *runtimeValue) String() string {
-	if *v == harness.Virtual {
-		return harness.Simulated
+	if *v == record.Virtual {
+		return record.Simulated
 	}
 	return string(*v)
 }
 
 func (v *runtimeValue) Set(name string) error {
-	if name == harness.Virtual {
+	if name == record.Virtual {
 		return fmt.Errorf("choose one of %s", runtimes.Choices())
 	}
 	*v = runtimeValue(name)

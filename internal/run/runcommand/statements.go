@@ -5,6 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/verdict/facts"
 )
 
 // A stored result ranks its sentences by listing some of them twice: Remarks repeats some Notes, Brief some facts, and
@@ -31,7 +32,7 @@ func NotesOf(r harness.Result) []Statement {
 }
 
 // FactsOf returns what a failed run recorded, as brief statements or details. f may be nil.
-func FactsOf(f *harness.Facts) []Statement {
+func FactsOf(f *facts.Facts) []Statement {
 	if f == nil {
 		return nil
 	}

@@ -7,12 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 )
 
 func TestTheAdviceOnKeptNodesRemovesOnlyTheirRun(t *testing.T) {
 	dir := harness.Dir(t.TempDir())
-	require.NoError(t, dir.WriteTest(harness.Test{Kept: map[history.NodeID]string{"n1": "127.0.0.1:8080"}}))
+	require.NoError(t, dir.WriteTest(record.Record{Outcome: record.Outcome{Kept: map[history.NodeID]string{"n1": "127.0.0.1:8080"}}}))
 
 	var out strings.Builder
 	printRunningNodes(&out, dir)

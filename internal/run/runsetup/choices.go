@@ -40,7 +40,7 @@ func ChoicesOf(t harness.Test) []Choice {
 	return all
 }
 
-func record(t *harness.Test, c Choice) { t.Chosen = append(slices.Clip(t.Chosen), c.String()) }
+func recordChoice(t *harness.Test, c Choice) { t.Chosen = append(slices.Clip(t.Chosen), c.String()) }
 
 // ValueBytesMax is the length of the longest values that a seed draws.
 const ValueBytesMax = 4096
@@ -74,7 +74,7 @@ func choose[T comparable](rng *rand.Rand, t *harness.Test, flag string, setting 
 	}
 
 	*setting = value
-	record(t, Choice{flag, fmt.Sprint(value)})
+	recordChoice(t, Choice{flag, fmt.Sprint(value)})
 }
 
 // DrawSettings chooses values for those variables of sys that have choices, and that t does not set. The default is as
@@ -106,7 +106,7 @@ func RepeatSettings(t *harness.Test, chosen ...Choice) {
 			panic(fmt.Sprintf("choices: %v is no setting of the store", c))
 		}
 		t.Set = append(slices.Clip(t.Set), c.Value)
-		record(t, c)
+		recordChoice(t, c)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"
@@ -94,7 +96,7 @@ func (l *LiveRunner) Record(ctx context.Context, spec experiment.Spec, dir harne
 	}
 
 	hasHistory := false
-	parts.Progress = func(s harness.Snapshot) {
+	parts.Progress = func(s runner.Snapshot) {
 		hasHistory = true
 		observer.Snapshot(s)
 	}
@@ -105,7 +107,7 @@ func (l *LiveRunner) Record(ctx context.Context, spec experiment.Spec, dir harne
 	err = harness.Run(ctx, t, parts, dir)
 	observer.Finished(stopCounting())
 
-	if err != nil && hasHistory && !errors.Is(err, harness.ErrRuntimeFailed) {
+	if err != nil && hasHistory && !errors.Is(err, record.ErrRuntimeFailed) {
 		return fmt.Errorf("%w\nThe history so far is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
 	return err

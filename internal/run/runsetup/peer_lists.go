@@ -10,6 +10,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/parallel"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict"
 	"senkei/history"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/usage"
@@ -41,15 +43,15 @@ type controlCache struct {
 	verdicts map[string]checker.Status
 }
 
-// tryPeerLists sets [harness.Test.PeerListTrial] in the files of run, if it has a violation that different lists of peers
+// tryPeerLists sets [record.Outcome.PeerListTrial] in the files of run, if it has a violation that different lists of peers
 // may explain. It must precede the verdict.
 func (l *LiveRunner) tryPeerLists(ctx context.Context, run *experiment.Run) error {
 	t, err := run.Dir.ReadTest()
 	if err != nil || !t.PeerListsDiffer || ctx.Err() != nil {
 		return nil // the run's own check reports an error
 	}
-	verdict := checkBriefly(ctx, run.Dir, t.Workload)
-	if !harness.MayStemFromPeerLists(verdict) {
+	checks := checkBriefly(ctx, run.Dir, t.Workload)
+	if !verdict.MayStemFromPeerLists(checks) {
 		return nil
 	}
 
@@ -60,14 +62,14 @@ func (l *LiveRunner) tryPeerLists(ctx context.Context, run *experiment.Run) erro
 		calm = min(calm, step.At)
 	}
 	isEarly := func(op history.Op) bool { return op.End < time.Duration(t.StartUp)+calm }
-	failedEarly := !t.Verbatim && harness.HasCulprit(verdict, isEarly)
+	failedEarly := !t.Verbatim && verdict.HasCulprit(checks, isEarly)
 
 	trial := l.comparePeerLists(ctx, run.Spec, failedEarly)
-	return run.EditTest(func(t *harness.Test) { t.PeerListTrial = trial })
+	return run.EditTest(func(t *record.Record) { t.PeerListTrial = trial })
 }
 
 // comparePeerLists makes the control runs for a failed run of spec.
-func (l *LiveRunner) comparePeerLists(ctx context.Context, spec experiment.Spec, failedEarly bool) harness.PeerListTrial {
+func (l *LiveRunner) comparePeerLists(ctx context.Context, spec experiment.Spec, failedEarly bool) record.PeerListTrial {
 	spec = experiment.Spec{Test: spec.Test, Disks: spec.Disks}
 	spec.Test.Verbatim = false
 	spec.Test.FailFast, spec.Test.Discard = true, true
@@ -79,19 +81,19 @@ func (l *LiveRunner) comparePeerLists(ctx context.Context, spec experiment.Spec,
 
 		switch l.control(ctx, different, "as they were") {
 		case checker.Valid:
-			return harness.PeerListsCleared
+			return record.PeerListsCleared
 		case checker.Unknown:
-			return harness.PeerListsUntried
+			return record.PeerListsUntried
 		}
 	}
 
 	switch l.control(ctx, spec.Plain(oneListTime, nil), "with one list") {
 	case checker.Valid:
-		return harness.PeerListsBlamed
+		return record.PeerListsBlamed
 	case checker.Invalid:
-		return harness.PeerListsCleared
+		return record.PeerListsCleared
 	default:
-		return harness.PeerListsUntried
+		return record.PeerListsUntried
 	}
 }
 
@@ -138,7 +140,7 @@ func checkBriefly(ctx context.Context, dir harness.Dir, workload string) checker
 
 	ctx, cancel := parallel.WithTimeLimit(ctx, trialCheckTime)
 	defer cancel()
-	result, _ := harness.JudgeWith(ctx, dir, w, harness.JudgeOptions{
+	result, _ := verdict.Judge(ctx, dir, w, verdict.Options{
 		Properties: harness.RunProperties(), Limits: checker.Limits{MemoryBytes: trialMemoryBytes}, VerdictOnly: true,
 	})
 	return result.Checks

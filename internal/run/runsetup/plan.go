@@ -18,6 +18,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/record"
 	"senkei/harness/systems/declared/description"
 	"senkei/harness/verdict/promise"
 	"senkei/history"
@@ -111,7 +112,7 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 
 	// Under a weak promise, not every check can decide deletes. The simulator of state machines inspects the nodes itself.
 	isWeak := promise.Promise{Model: t.Promised}.IsWeak()
-	if isWeak || t.Runtime == harness.Simulated || w.Object != history.OnRegister {
+	if isWeak || t.Runtime == record.Simulated || w.Object != history.OnRegister {
 		return
 	}
 
@@ -123,7 +124,7 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.
 func (o *Options) checkInstalled(sys systems.System, runtime string) error {
-	if sys.Description == nil || runtime == harness.Virtual {
+	if sys.Description == nil || runtime == record.Virtual {
 		return nil
 	}
 	toBuild := sys.PackagesToBuild(runtime)
@@ -153,7 +154,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Name += "-" + o.Bug
 	}
 	t.Direct = t.Direct || sys.IsReference()
-	if sys.IsReference() && runtime != harness.Simulated { // the simulator has its own rule for liveness, and its own logs
+	if sys.IsReference() && runtime != record.Simulated { // the simulator has its own rule for liveness, and its own logs
 		t.MajorityServes = true
 		if t.Profile == nemesis.DefaultMix {
 			t.NodeArgs = withShortLog(t.NodeArgs)
@@ -227,7 +228,7 @@ func (o *Options) planFaults(
 			}
 			return nil, nil, usage.Errorf("--nemesis: %w", err)
 		}
-		if t.Profile != "" || len(t.Skip) > 0 || t.Crash == harness.CrashStop {
+		if t.Profile != "" || len(t.Skip) > 0 || t.Crash == record.CrashStop {
 			t.Nemesis = s.Kinds()
 		}
 		return s, nil, nil
@@ -315,7 +316,7 @@ func (f *ScheduleText) Parse(
 	}
 	run := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: offers, Duration: time.Duration(t.Time), Seed: t.Seed,
-		CrashStop: t.Crash == harness.CrashStop,
+		CrashStop: t.Crash == record.CrashStop,
 	}
 	s, notes, err := schedulefile.ReadWithNotes(run, bytes.NewReader(f.text), possible)
 	if short, ok := errors.AsType[*schedulefile.ShortRunError](err); ok && mayExtend {

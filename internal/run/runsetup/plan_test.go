@@ -9,6 +9,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -47,7 +48,7 @@ func TestOnlyTheDefaultWorkloadTestsEmptyKeys(t *testing.T) {
 
 	require.Equal(t, harness.Test{With: []history.Func{history.CAS, history.Delete}}, plan(true, harness.Test{}))
 	require.Equal(t, harness.Test{}, plan(false, harness.Test{}))
-	for _, unchanged := range []harness.Test{{Promised: "causal"}, {Runtime: harness.Simulated}} {
+	for _, unchanged := range []harness.Test{{Promised: "causal"}, {Runtime: record.Simulated}} {
 		require.Equal(t, unchanged, plan(true, unchanged))
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/docker"
 	"senkei/harness/cluster/local"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/dockerapi"
 	"senkei/internal/run/systems"
@@ -35,10 +35,10 @@ func All() []Runtime {
 			})
 		}},
 		localRuntime(local.Options{}),
-		{harness.Simulated, alwaysAvailable, func(o Options) cluster.Runtime {
+		{record.Simulated, alwaysAvailable, func(o Options) cluster.Runtime {
 			return simulation.Runtime(o.Seed, o.OpTimeout)
 		}},
-		{harness.Virtual, virtualAvailable, func(o Options) cluster.Runtime { return virtualRuntime{o.Disks} }},
+		{record.Virtual, virtualAvailable, func(o Options) cluster.Runtime { return virtualRuntime{o.Disks} }},
 	}
 }
 
@@ -87,9 +87,9 @@ func For(s systems.System) []Runtime {
 		return []Runtime{existingClusterRuntime()}
 	}
 	// Each kind of system has one simulation that --runtime sim means.
-	other := harness.Virtual
+	other := record.Virtual
 	if !s.IsReference() {
-		other = harness.Simulated
+		other = record.Simulated
 	}
 	return slices.DeleteFunc(All(), func(r Runtime) bool { return r.Name == other })
 }

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 
-	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/gosim/job"
 	"senkei/internal/gosim/simcontainer"
@@ -19,7 +19,7 @@ import (
 // together with the whole harness; see package launch. So this one can only say what it offers.
 type virtualRuntime struct{ disks bool }
 
-func (virtualRuntime) Name() string { return harness.Virtual }
+func (virtualRuntime) Name() string { return record.Virtual }
 
 func (r virtualRuntime) Offers(sys cluster.System) cluster.Offers { return job.Offers(sys, r.disks) }
 
@@ -42,7 +42,7 @@ func CanSimulate(ctx context.Context, s systems.System) bool {
 // virtualOffers returns the capabilities of a simulation of s. They do not include the faults that its description
 // defines by commands.
 func virtualOffers(s systems.System) cluster.Offers {
-	o := job.Offers(s.Unconfigured(harness.Virtual), true)
+	o := job.Offers(s.Unconfigured(record.Virtual), true)
 	if s.IsReference() {
 		return o
 	}
@@ -51,7 +51,7 @@ func virtualOffers(s systems.System) cluster.Offers {
 		return o
 	}
 	o[cluster.CanStart] = cmp.Or(s.Description.CheckVirtual(), o[cluster.CanStart])
-	if s.Description.Promise.Crash.String() == harness.KeepsNothing {
+	if s.Description.Promise.Crash.String() == record.KeepsNothing {
 		for _, can := range live.DiskCapabilities {
 			o[can] = errors.New("the store keeps nothing on its disk")
 		}

@@ -8,7 +8,7 @@ import (
 	"io"
 	"io/fs"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 )
 
 // Error is a mistake in a command's arguments, or in a file that the arguments name. It makes the senkei
@@ -31,7 +31,7 @@ func Errorf(format string, args ...any) error { return Error{fmt.Errorf(format, 
 //
 //	open x.json: no such file or directory; name a saved plan
 func ReadFile[T any](path, wanted string, read func(io.Reader) (T, error)) (T, error) {
-	value, err := harness.ReadFile(path, read)
+	value, err := rundir.ReadFile(path, read)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		return value, Errorf("%w; name %s", err, wanted)
 	}

@@ -4,21 +4,23 @@ package simrecord
 import (
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/report"
 	"senkei/internal/sim"
 	"senkei/internal/sim/simulation"
 )
 
-// Of converts a simulated run of the plan p to a harness.SimulatedRun. The trace t may be nil.
+// Of converts a simulated run of the plan p to a record.SimulatedRun. The trace t may be nil.
 //
 // The Test field of the result is incomplete. The caller must add details such as the test's name and the
 // command that replays the run.
-func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) harness.SimulatedRun {
-	test := harness.Test{
-		System: "node", Runtime: harness.Simulated, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
+func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) record.SimulatedRun {
+	test := record.Record{Test: record.Test{
+		System: "node", Runtime: record.Simulated, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
 		Time: harness.Duration(p.Safety), OpTimeout: harness.Duration(p.Settings.Client.OpTimeout), Seed: p.Seed,
-		Nemesis: o.Applied.Kinds(), RulesVersion: harness.RulesVersion,
-	}
+		Nemesis:    o.Applied.Kinds(),
+		Provenance: record.Provenance{RulesVersion: record.RulesVersion},
+	}}
 	test.LivenessUnjudged = o.Counts.Unsettled > 0
 	switch {
 	case o.Finding == nil:
@@ -28,7 +30,7 @@ func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) harness.Simulated
 		test.Broken, test.DesignOnly = o.Finding.String(), o.Finding.IsDesign()
 		test.BrokenRule, test.BrokenMessage, test.BrokenAt = o.Finding.Rule(), o.Finding.Text, harness.Duration(o.Finding.At)
 	}
-	return harness.SimulatedRun{Test: test, History: o.History, Schedule: o.Applied, Trace: diagram(p, o, t)}
+	return record.SimulatedRun{Test: test, History: o.History, Schedule: o.Applied, Trace: diagram(p, o, t)}
 }
 
 // diagram returns a message diagram of the moments before the violation. If there is no violation, the diagram shows
@@ -44,7 +46,7 @@ func diagram(p simulation.Plan, o simulation.Outcome, t *sim.Trace) *report.Trac
 	case o.Finding != nil:
 		to = o.Finding.At
 	}
-	d := harness.Messages(t.Trace, to, harness.Test{Clients: p.Clients, Nodes: p.Nodes})
+	d := record.Messages(t.Trace, to, harness.Test{Clients: p.Clients, Nodes: p.Nodes})
 	if f := o.Finding; f != nil && f.Node != "" {
 		d.Mark(f.Node, f.At, f.Text)
 	}

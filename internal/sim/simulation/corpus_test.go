@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
 	"senkei/workloads"
@@ -27,7 +27,7 @@ func TestMutantIsValidAndRoundTrips(t *testing.T) {
 				changed++
 			}
 			var text bytes.Buffer
-			require.NoError(t, harness.EncodeJSON(&text, Failure{Plan: m}))
+			require.NoError(t, rundir.EncodeJSON(&text, Failure{Plan: m}))
 			_, err := ReadFailure(&text)
 			require.NoError(t, err, "%s %d", profile.Name, seed)
 		}

@@ -292,7 +292,7 @@ func (r *runner) endFaults() {
 	faults := r.recorder.History(r.world.Now()).Faults
 	r.counts.Untriggered = countUntriggered(r.plan.Faults, faults)
 	r.counts.Faults = map[string]int{}
-	for _, s := range loop.WithoutUnseen(faults, r.injector.Unseen()) {
+	for _, s := range nemesis.WithoutUnseen(faults, r.injector.Unseen()) {
 		if s.ID < firstUnplannedFault {
 			r.counts.Faults[s.Kind]++
 		}

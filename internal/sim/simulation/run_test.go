@@ -14,7 +14,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/checkertest"
-	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 	"senkei/internal/dev/testlevel"
@@ -163,7 +163,7 @@ func TestPlanRoundTripsThroughJSON(t *testing.T) {
 		p := planOf(t, seed, "swarm")
 		f := NewFailure(p, Run(p, register, Options{}), "", "test")
 		var text bytes.Buffer
-		require.NoError(t, harness.EncodeJSON(&text, f))
+		require.NoError(t, rundir.EncodeJSON(&text, f))
 		again, err := ReadFailure(&text)
 		require.NoError(t, err)
 		require.Equal(t, f.Hash, FormatHash(Run(again.Plan, register, Options{}).Hash))

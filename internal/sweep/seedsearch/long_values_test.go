@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
@@ -26,7 +27,7 @@ func withHistory(t *testing.T, o outcome, writeEnd, read string) outcome {
 `
 	o.Edit = func(r *experiment.Run) {
 		r.Dir = harness.Dir(t.TempDir())
-		if err := r.Dir.WriteTest(r.Spec.Test); err != nil {
+		if err := r.Dir.WriteTest(record.Record{Test: r.Spec.Test}); err != nil {
 			t.Error(err)
 		}
 		if err := os.WriteFile(r.Dir.History(), fmt.Appendf(nil, events, writeEnd, read), 0o644); err != nil {

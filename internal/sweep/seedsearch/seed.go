@@ -12,6 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -154,7 +155,7 @@ func (s *sweeper) hasOutages() bool {
 // and its seeds would test next to nothing.
 func (s *sweeper) canRestartNodes() bool {
 	d := s.system.Description
-	return d == nil || d.Promise.Crash.String() != harness.CrashStop
+	return d == nil || d.Promise.Crash.String() != record.CrashStop
 }
 
 // runAlone carries out a run on a single node. The user has not described that cluster, so it may well not work. runAlone

@@ -13,7 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/runner/loop"
+	"senkei/harness/record"
+	"senkei/history"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/runsetup"
@@ -31,12 +32,12 @@ func passes(experiment.Spec) outcome { return experimenttest.Passes() }
 func newSweep(t *testing.T, first, last uint64) (Sweep, systems.System) {
 	sys, err := systems.Find(systems.Reference)
 	require.NoError(t, err)
-	if rt, _, err := runtimes.Choose(t.Context(), sys, harness.Virtual); err != nil || rt.CheckSupports(sys) != nil {
+	if rt, _, err := runtimes.Choose(t.Context(), sys, record.Virtual); err != nil || rt.CheckSupports(sys) != nil {
 		t.Skip("this machine cannot simulate Go programs")
 	}
 
 	test := harness.Test{
-		System: systems.Reference, Runtime: harness.Virtual, Workload: "register", Profile: scenes.MixedProfile,
+		System: systems.Reference, Runtime: record.Virtual, Workload: "register", Profile: scenes.MixedProfile,
 		Clients: 4, Keys: 1, OpsPerKey: runsetup.DefaultOpsPerKey, OpTimeout: harness.Duration(time.Second), ValueBytes: 8,
 	}
 	return Sweep{Setup: runsetup.Options{Test: test, NodeCount: 3}, First: first, Last: last}, sys
@@ -110,10 +111,10 @@ func TestSeedsThatDidNotStartAreReportedOnceOneHas(t *testing.T) {
 func servesIf(fits func(harness.Test) bool) func(experiment.Spec) outcome {
 	return func(spec experiment.Spec) outcome {
 		o := experimenttest.Undecided("no operation succeeded")
-		o.Edit = func(r *experiment.Run) { r.Result.Counts = loop.Counts{Failed: 100} }
+		o.Edit = func(r *experiment.Run) { r.Result.Counts = history.Counts{Failed: 100} }
 		if fits(spec.Test) {
 			o = experimenttest.Passes()
-			o.Edit = func(r *experiment.Run) { r.Result.Counts = loop.Counts{OK: 100} }
+			o.Edit = func(r *experiment.Run) { r.Result.Counts = history.Counts{OK: 100} }
 		}
 		return o
 	}

@@ -7,7 +7,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
+	"senkei/internal/base/output"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/run/binaries"
@@ -28,7 +28,7 @@ a RESULT is a folder, all its .json files are read. The exit code is 1 if someth
 something is unknown or missing, or the canary was not found.`,
 		Args: cli.UsageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			output := harness.Output{Flag: "-o", Path: out, Mark: campaignrunner.ResultMark}
+			output := output.File{Flag: "-o", Path: out, Mark: campaignrunner.ResultMark}
 			if err := output.Validate(); err != nil {
 				return usage.Wrap(err)
 			}

@@ -7,8 +7,8 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/internal/base/output"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/campaign/wall"
@@ -30,7 +30,7 @@ bugs were found, and which coverage marks were never reached. If a RESULT is a f
 files are read.`,
 		Args: cli.UsageArgs(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			output := harness.Output{Flag: "-o", Path: out, Mark: report.Mark}
+			output := output.File{Flag: "-o", Path: out, Mark: report.Mark}
 			if err := output.Validate(); err != nil {
 				return usage.Wrap(err)
 			}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
-	"senkei/harness"
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/output"
 	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/runtimes"
@@ -77,7 +77,7 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	page := harness.Output{Flag: "--report", Path: f.page, Mark: matrix.PageMark, Inputs: args}
+	page := output.File{Flag: "--report", Path: f.page, Mark: matrix.PageMark, Inputs: args}
 	if err := page.Validate(); err != nil {
 		return usage.Wrap(err)
 	}

@@ -15,7 +15,9 @@ import (
 	"senkei/checker/parallel"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/verdict"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/runcommand"
@@ -28,7 +30,7 @@ type CheckLimits struct {
 	memory int64 // MiB
 	// Algorithm is the value of --algorithm, for the commands that call AddAlgorithmFlag.
 	Algorithm string
-	// IsSearch is set for the many runs of a hunt or a sweep; see harness.JudgeOptions.ConfirmViolationsOnly.
+	// IsSearch is set for the many runs of a hunt or a sweep; see verdict.Options.ConfirmViolationsOnly.
 	IsSearch bool
 }
 
@@ -83,14 +85,14 @@ func (l *CheckLimits) Checker() checker.Limits {
 // verdict of a run gets it here. The run's own workload applies, unless workload names another. An empty
 // certificate is not written.
 func (l *CheckLimits) CheckRun(
-	ctx context.Context, errs io.Writer, dir harness.Dir, workload string, certificate harness.Output,
+	ctx context.Context, errs io.Writer, dir harness.Dir, workload string, certificate output.File,
 ) (runcommand.Checked, error) {
 	ctx, cancel := parallel.WithTimeLimit(ctx, l.Time)
 	defer cancel()
 	ctx, shown := terminal.ShowCheckProgress(ctx, errs)
 	defer shown.Close()
 
-	o := harness.JudgeOptions{Limits: l.Checker(), Certificate: certificate, ConfirmViolationsOnly: l.IsSearch}
+	o := verdict.Options{Limits: l.Checker(), Certificate: certificate, ConfirmViolationsOnly: l.IsSearch}
 	r, err := runcommand.Judge(ctx, dir, workload, o)
 	if r.Verdict == "" {
 		return runcommand.Checked{}, err
@@ -106,7 +108,7 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (run
 		// After a Ctrl-C, still check the history, but only briefly.
 		ctx, limits.Time = context.WithoutCancel(ctx), min(limits.Time, interruptedCheckTime)
 	}
-	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", harness.Output{})
+	result, err := limits.CheckRun(ctx, cmd.ErrOrStderr(), dir, "", output.File{})
 	if errors.Is(err, parallel.ErrCheckTimeout) || errors.Is(err, parallel.ErrInterrupted) {
 		err = fmt.Errorf("%w\nThe history is in %s; to check it, run `%s`", err, dir, cmdline.Senkei("check", dir))
 	}
@@ -135,6 +137,6 @@ func RunnerOptions(out io.Writer, store string, limits CheckLimits) experiment.O
 func (l *CheckLimits) CheckQuietly(ctx context.Context, dir harness.Dir) (harness.Result, error) {
 	limits := *l
 	limits.IsSearch = true
-	result, err := limits.CheckRun(ctx, io.Discard, dir, "", harness.Output{})
+	result, err := limits.CheckRun(ctx, io.Discard, dir, "", output.File{})
 	return result.Result, errors.Join(err, result.WriteErr)
 }

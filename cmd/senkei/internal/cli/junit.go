@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
 	"senkei/harness/report/junit"
 	"senkei/internal/base/output"
 	"senkei/internal/run/usage"
@@ -26,7 +25,7 @@ import (
 
 // junitReport collects the test cases of a command that was given --junit.
 type junitReport struct {
-	file      harness.Output
+	file      output.File
 	cases     []junit.Case
 	delegated bool                  // another senkei process writes the file
 	write     func(io.Writer) error // if set, writes the file of a command that reached its verdict
@@ -46,7 +45,7 @@ func WithJUnit(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringVar(&path, "junit", "", "also write the verdict as JUnit XML to this `FILE`")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		report := &junitReport{file: harness.Output{Flag: "--junit", Path: path, Mark: junit.Mark, Inputs: args}}
+		report := &junitReport{file: output.File{Flag: "--junit", Path: path, Mark: junit.Mark, Inputs: args}}
 		// Mark the flag as unset. Otherwise it would be copied into the command lines of worker processes,
 		// and into the printed commands that reproduce a run.
 		path, cmd.Flag("junit").Changed = "", false
@@ -95,7 +94,7 @@ func (r *junitReport) markUnfinished(cmd *cobra.Command) {
 }
 
 // writeJUnitError writes a file whose only test case is an error.
-func writeJUnitError(cmd *cobra.Command, file harness.Output, problem error) error {
+func writeJUnitError(cmd *cobra.Command, file output.File, problem error) error {
 	cases := []junit.Case{junit.FromError("senkei", cmd.Name(), problem, 0)}
 	return file.Write(context.Background(), func(w io.Writer) error { return junit.Write(w, SubcommandName(cmd), cases) })
 }
@@ -107,7 +106,7 @@ func writeJUnitError(cmd *cobra.Command, file harness.Output, problem error) err
 // this function overwrites it.
 func WriteJUnitUsageError(cmd *cobra.Command, args []string, rejected error) {
 	path, inputs := FindFlag(cmd, args, "junit")
-	file := harness.Output{Flag: "--junit", Path: path, Mark: junit.Mark, Inputs: inputs}
+	file := output.File{Flag: "--junit", Path: path, Mark: junit.Mark, Inputs: inputs}
 	if path != "" && file.Validate() == nil {
 		_ = writeJUnitError(cmd, file, rejected) // the usage error matters more, and is reported either way
 	}

@@ -11,7 +11,8 @@ import (
 
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdicttext"
-	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/launch"
@@ -38,7 +39,7 @@ func AddJournalCommand(cmd *cobra.Command, v *verdicttext.Text, groups []tally.G
 		return
 	}
 	args := slices.DeleteFunc(CommandLine(cmd)[1:], func(word string) bool { return strings.HasPrefix(word, "--disk=") })
-	v.AddCode(verdicttext.RankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", harness.JournalDisk).String())
+	v.AddCode(verdicttext.RankList, "Journal", cmdline.Senkei(cmd.Name()).Args(args...).Flag("disk", record.JournalDisk).String())
 }
 
 // GroupsJSONUsage is the help text of --json for the commands that end in [FinishTally].
@@ -57,7 +58,7 @@ func FinishTally(cmd *cobra.Command, t *tally.Tally, groups []tally.Group, skipp
 	if asJSON, _ := cmd.Flags().GetBool("json"); asJSON {
 		summary := t.Summarize(groups)
 		summary.Skipped = skipped
-		if err := harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), summary); err != nil {
+		if err := rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), summary); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"senkei/cmd/senkei/internal/replaycmd"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/checkout"
 	"senkei/internal/hunt"
 	"senkei/internal/run/runcommand"
@@ -124,7 +125,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 	}
 	verdict.Print(out, cli.IsVerbose(cmd))
 	if f.json {
-		failure = cmp.Or(failure, harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), outcome))
+		failure = cmp.Or(failure, rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), outcome))
 	}
 	return cmp.Or(failure, cli.ExitWith(outcome.Tally.ExitCode()))
 }

@@ -20,6 +20,7 @@ import (
 	"senkei/cmd/senkei/internal/help"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/maelstrom"
@@ -152,7 +153,7 @@ func (f *maelstromFlags) hooks(meter *terminal.RunProgress) maelstrom.Hooks {
 		defer mu.Unlock()
 		meter.PrintPermanent(textfmt.Escape(fmt.Sprintf(format, args...)))
 	}
-	hooks := maelstrom.Hooks{Progress: func(s harness.Snapshot) {
+	hooks := maelstrom.Hooks{Progress: func(s runner.Snapshot) {
 		mu.Lock()
 		defer mu.Unlock()
 		meter.Show(s)

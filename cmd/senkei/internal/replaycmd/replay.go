@@ -13,7 +13,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/replay"
 	"senkei/internal/replay/recording"
@@ -111,9 +111,9 @@ func (f *replayFlags) replay(cmd *cobra.Command, what string) error {
 		return err
 	case playsSeeds:
 		return f.replaySeeds(cmd, run)
-	case f.stacksAt > 0 && run.Setup.Runtime != harness.Virtual:
+	case f.stacksAt > 0 && run.Setup.Runtime != record.Virtual:
 		return usage.Errorf("--stacks-at needs the run of a simulated Go store")
-	case f.debug != "" && run.Setup.Runtime != harness.Virtual:
+	case f.debug != "" && run.Setup.Runtime != record.Virtual:
 		return usage.Errorf("--debug needs the run of a simulated Go store; see `senkei help simulate`")
 	case f.debug != "":
 		return f.replayInDebugger(cmd, run)

@@ -17,6 +17,7 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/campaign"
@@ -140,7 +141,7 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	}
 	failure := f.newFailure(given, given.Plan, r.Outcome)
 	failure.Replay = given.Replay
-	if err := harness.WriteJSON(filepath.Join(string(dir), name), failure); err != nil {
+	if err := rundir.WriteJSON(filepath.Join(string(dir), name), failure); err != nil {
 		return err
 	}
 
@@ -247,7 +248,7 @@ func (f *replayFlags) shrinkPlan(cmd *cobra.Command, given simulation.Failure, w
 	}
 	if f.json {
 		failure := f.newFailure(given, small.Plan, small.Outcome)
-		return harness.EncodeJSON(terminal.AsCode(out), sweep.Shrunk{
+		return rundir.EncodeJSON(terminal.AsCode(out), sweep.Shrunk{
 			Failure: failure, Text: small.Outcome.Text(), Dir: string(dir), Runs: small.Runs, Stopped: small.Stopped,
 			Signature: small.Outcome.Failures().First(), Others: small.Others,
 		})

@@ -18,8 +18,10 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
+	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/replay"
 	"senkei/internal/replay/proof"
@@ -43,8 +45,8 @@ func replayOperand(args []string, seeds string) (run, value string, _ error) {
 		}
 		return args[0], seeds, nil
 	}
-	_, _, firstIsSeeds := harness.ParseSeeds(args[0])
-	_, _, lastIsSeeds := harness.ParseSeeds(args[1])
+	_, _, firstIsSeeds := cmdline.ParseSeeds(args[0])
+	_, _, lastIsSeeds := cmdline.ParseSeeds(args[1])
 	if firstIsSeeds && !lastIsSeeds {
 		return args[1], args[0], nil
 	}
@@ -53,7 +55,7 @@ func replayOperand(args []string, seeds string) (run, value string, _ error) {
 
 // parseTrialSeeds parses the value of --seeds.
 func parseTrialSeeds(text string) (proof.Limits, error) {
-	first, last, ok := harness.ParseSeeds(text)
+	first, last, ok := cmdline.ParseSeeds(text)
 	isRange := strings.Contains(text, "-")
 	switch {
 	case text == "" || text == autoSeeds:
@@ -271,7 +273,7 @@ func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdicttext.Text, r *pro
 		return nil
 	}
 	conclusion := r.Verdict()
-	return harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
+	return rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
 		Verdict   checker.Status `json:"verdict"`
 		Confirmed bool           `json:"fix_confirmed"`
 		Luck      float64        `json:"luck"`
@@ -291,8 +293,8 @@ func replayOnSameStore(cmd *cobra.Command, run string) cmdline.Command {
 		"--known", "--compose", "--compose-nodes", "--compose-port", "--compose-data", "--compose-allow")...)
 }
 
-func (f *replayFlags) saveOutput() harness.Output {
-	return harness.Output{Flag: "--save", Path: f.save, Mark: recording.ScenarioMark}
+func (f *replayFlags) saveOutput() output.File {
+	return output.File{Flag: "--save", Path: f.save, Mark: recording.ScenarioMark}
 }
 
 func (f *replayFlags) checkSave(run *recording.Recording) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/dev/golden"
 	"senkei/internal/replay/proof"
@@ -29,15 +29,15 @@ func TestAKnownBugReplaysByItsName(t *testing.T) {
 
 func TestAProofSaysHowToGetPastOtherFailures(t *testing.T) {
 	run := &recording.Recording{Dir: "store/failed", Scenario: &recording.Scenario{Failure: "durability"}}
-	same := experimenttest.Fails(harness.Signature{Property: "durability"})
-	other := experimenttest.Fails(harness.Signature{Property: "node"}, harness.Signature{Property: "service"})
+	same := experimenttest.Fails(signature.Signature{Property: "durability"})
+	other := experimenttest.Fails(signature.Signature{Property: "node"}, signature.Signature{Property: "service"})
 
 	// prove plays 40 seeds, which take turns among the outcomes.
 	prove := func(trial proof.Trial, outcomes ...experimenttest.Outcome) string {
 		inTurn := func(spec experiment.Spec) experimenttest.Outcome { return outcomes[int(spec.Test.Seed)%len(outcomes)] }
 		trial.Loop = &experiment.Loop{Runner: &experimenttest.Runner{Store: inTurn}}
 		trial.Target.Line = run.Scenario.Failure
-		trial.SaveBaseline = func(experiment.Spec, harness.Replays) error { return nil }
+		trial.SaveBaseline = func(experiment.Spec, record.Replays) error { return nil }
 		result, err := trial.Run(t.Context(), proof.Limits{Count: 40}, func(*proof.Result) {})
 		require.NoError(t, err)
 
@@ -54,7 +54,7 @@ func TestAProofSaysHowToGetPastOtherFailures(t *testing.T) {
 	require.Contains(t, out, "The run keeps its rate: 10 of 40.")
 	require.Contains(t, out, "--known FILE")
 
-	fixed := proof.Trial{Before: harness.Replays{Tries: 10, Found: 10, Other: 10}}
+	fixed := proof.Trial{Before: record.Replays{Tries: 10, Found: 10, Other: 10}}
 	out = prove(fixed, experimenttest.Passes(), other)
 	require.Contains(t, out, "Signature: node\nSignature: service\n")
 	require.Contains(t, out, "--known known.txt --seeds")

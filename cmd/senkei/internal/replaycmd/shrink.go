@@ -18,6 +18,8 @@ import (
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record/rundir"
+	"senkei/harness/verdict"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -236,7 +238,7 @@ func (f *replayFlags) reportShrunk(ctx context.Context, stdout io.Writer, origin
 	for _, line := range lines {
 		terminal.PrintLine(terminal.AsCode(f.out), "%s", line)
 	}
-	if err := original.RecordShrunk(context.WithoutCancel(ctx), lines); err != nil {
+	if err := verdict.RecordShrunk(context.WithoutCancel(ctx), original, lines); err != nil {
 		terminal.PrintLine(f.out, "Warning: the bug report of the original run was not updated: %v", err)
 	}
 	return f.finishShrunk(stdout, s)
@@ -261,7 +263,7 @@ func (f *replayFlags) finishShrunk(stdout io.Writer, s sweep.Shrunk) error {
 	}
 	simcmd.PrintOtherFailures(f.out, s.Others)
 	if f.json {
-		return harness.EncodeJSON(terminal.AsCode(stdout), s)
+		return rundir.EncodeJSON(terminal.AsCode(stdout), s)
 	}
 	return nil
 }

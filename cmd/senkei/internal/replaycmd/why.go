@@ -17,8 +17,13 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
+	"senkei/harness/record/rundir"
 	"senkei/harness/report"
+	"senkei/harness/verdict"
+	"senkei/harness/verdict/facts"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
@@ -81,8 +86,8 @@ func (f *replayFlags) why(cmd *cobra.Command, what string) error {
 	if result.Signature.IsZero() && result.Checks.Status == checker.Valid {
 		return usage.Errorf("%s shows no failure to explain: it is %s", dir, result.Verdict)
 	}
-	if t.Runtime != harness.Virtual {
-		return f.printDiagnosis(cmd, dir, result, diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: howToSimulate(dir, t)})
+	if t.Runtime != record.Virtual {
+		return f.printDiagnosis(cmd, dir, result, diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: howToSimulate(dir, t.Test)})
 	}
 	run, err := recording.Open(string(dir), f.given)
 	if err != nil {
@@ -98,16 +103,16 @@ func (f *replayFlags) why(cmd *cobra.Command, what string) error {
 func howToSimulate(dir harness.Dir, t harness.Test) []string {
 	const limit = "Only the run of a simulated Go program can be branched."
 	switch t.Runtime {
-	case harness.Maelstrom:
+	case record.Maelstrom:
 		return []string{limit}
-	case harness.Simulated:
+	case record.Simulated:
 		return []string{limit, fmt.Sprintf("To reduce this one to a few messages: %s", cmdline.Senkei("shrink", dir))}
 	}
 	if sys, err := systems.Find(t.System, t.Set...); err != nil || !sys.IsReference() && sys.Description.CheckVirtual() != nil {
 		return []string{limit + " If the store is written in Go, name its main package in the description, and that of " +
 			"any client program. Then run senkei hunt with --runtime sim; see senkei help simulate."}
 	}
-	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", harness.Simulated)
+	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", record.Simulated)
 	for _, setting := range t.Set {
 		hunt = hunt.Flag("set", setting)
 	}
@@ -165,7 +170,7 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 func (f *replayFlags) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
 	ctx, cancel := parallel.WithTimeLimit(ctx, f.Limits.Time)
 	defer cancel()
-	return runcommand.Judge(ctx, dir, "", harness.JudgeOptions{Limits: f.Limits.Checker(), VerdictOnly: true})
+	return runcommand.Judge(ctx, dir, "", verdict.Options{Limits: f.Limits.Checker(), VerdictOnly: true})
 }
 
 func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *experiment.Run, reason string) error {
@@ -175,11 +180,11 @@ func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *experiment.Run, 
 
 func (f *replayFlags) printDiagnosis(cmd *cobra.Command, dir harness.Dir, result harness.Result, d diagnosis.Diagnosis) error {
 	if f.json {
-		return harness.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
+		return rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
 			diagnosis.Diagnosis
-			Run       harness.Dir       `json:"run"`
-			Signature harness.Signature `json:"signature"`
-			Facts     *harness.Facts    `json:"facts,omitempty"`
+			Run       harness.Dir         `json:"run"`
+			Signature signature.Signature `json:"signature"`
+			Facts     *facts.Facts        `json:"facts,omitempty"`
 		}{d, dir, result.Signature, result.Facts})
 	}
 

@@ -18,6 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/base/checkout"
+	"senkei/internal/base/cmdline"
 	"senkei/internal/campaign"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/usage"
@@ -238,7 +239,7 @@ func (f *Flags) seedRange(cmd *cobra.Command) (sweep.Range, error) {
 
 // ParseSeeds parses a value of --seeds, such as 7 or 1-10000.
 func ParseSeeds(text string) (sweep.Range, error) {
-	first, last, ok := harness.ParseSeeds(text)
+	first, last, ok := cmdline.ParseSeeds(text)
 	if !ok || last-first >= seedsMax {
 		return sweep.Range{}, usage.Errorf("--seeds %q: write one number, or two such as 1-10000, "+
 			"the smaller first and at most %d apart", text, seedsMax)

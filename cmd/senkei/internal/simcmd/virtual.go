@@ -11,6 +11,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"
@@ -61,7 +62,7 @@ func (f *Flags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems
 		cli.RefuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
 		return systems.System{}, seedsearch.Sweep{}, err
 	}
-	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, harness.Virtual
+	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, record.Virtual
 	setup.Profile, setup.Workload, setup.NodeCount = f.Profile, f.Workload, cmp.Or(f.UserNode.nodes, 3)
 	setup.Disk = f.Disk
 	setup.Clients, setup.Keys, setup.OpsPerKey = runsetup.DefaultClients, runsetup.DefaultKeys, runsetup.DefaultOpsPerKey

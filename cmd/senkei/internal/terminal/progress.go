@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"senkei/checker/parallel"
-	"senkei/harness"
 	"senkei/harness/cluster/live"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -32,7 +32,7 @@ const noticesMax = 10
 type RunProgress struct {
 	*StatusLine
 	planned    time.Duration
-	last       harness.Snapshot // baseline for computing the rate
+	last       runner.Snapshot // baseline for computing the rate
 	rate       float64
 	nextAt     time.Duration
 	violations int    // violations seen so far
@@ -46,7 +46,7 @@ func NewRunProgress(out io.Writer, planned time.Duration) *RunProgress {
 }
 
 // Show updates the display from a snapshot of the run.
-func (p *RunProgress) Show(s harness.Snapshot) {
+func (p *RunProgress) Show(s runner.Snapshot) {
 	for _, fault := range s.Injected {
 		p.PrintPermanent(fmt.Sprintf("%8.1f s  %s", fault.Start.Seconds(), textfmt.Truncate(fault.Text, SentenceRunes)))
 	}
@@ -80,7 +80,7 @@ func (p *RunProgress) Show(s harness.Snapshot) {
 }
 
 // printViolation prints a violation on a line of its own, which the progress line does not overwrite.
-func (p *RunProgress) printViolation(v harness.Violation) {
+func (p *RunProgress) printViolation(v runner.Violation) {
 	where := ""
 	if v.Key != "" {
 		where = " on key " + history.ShowKey(v.Key)
@@ -90,7 +90,7 @@ func (p *RunProgress) printViolation(v harness.Violation) {
 
 // text formats the progress line. On a narrow terminal it drops the least important fields, to keep
 // the leader, the nodes that are down and the faults visible.
-func (p *RunProgress) text(s harness.Snapshot) string {
+func (p *RunProgress) text(s runner.Snapshot) string {
 	faults := slices.Clone(s.Faults)
 	for _, fault := range s.Injecting {
 		faults = append(faults, textfmt.FaultInjecting.Describe(fault))

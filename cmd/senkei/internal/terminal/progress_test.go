@@ -10,9 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/parallel"
-	"senkei/harness"
 	"senkei/harness/cluster/live"
-	"senkei/harness/runner/loop"
+	"senkei/harness/runner"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 )
@@ -20,19 +19,19 @@ import (
 func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
 	var out bytes.Buffer
 	m := NewRunProgress(&out, time.Minute)
-	m.Show(harness.Snapshot{Phase: "driving", Elapsed: time.Second})
+	m.Show(runner.Snapshot{Phase: "driving", Elapsed: time.Second})
 	before := out.Len()
-	first := harness.Violation{Key: "k3", At: 12400 * time.Millisecond}
-	m.Show(harness.Snapshot{
-		Phase: "driving", Elapsed: 2 * time.Second, Violations: 1, Noticed: []harness.Violation{first},
+	first := runner.Violation{Key: "k3", At: 12400 * time.Millisecond}
+	m.Show(runner.Snapshot{
+		Phase: "driving", Elapsed: 2 * time.Second, Violations: 1, Noticed: []runner.Violation{first},
 	})
 	require.Equal(t, "  violation on key k3 at 12.4 s\n", out.String()[before:])
 
-	var more []harness.Violation
+	var more []runner.Violation
 	for i := range 2 * noticesMax {
-		more = append(more, harness.Violation{Key: fmt.Sprint(i)})
+		more = append(more, runner.Violation{Key: fmt.Sprint(i)})
 	}
-	m.Show(harness.Snapshot{Phase: "driving", Elapsed: 9 * time.Second, Violations: 1 + len(more), Noticed: more})
+	m.Show(runner.Snapshot{Phase: "driving", Elapsed: 9 * time.Second, Violations: 1 + len(more), Noticed: more})
 	require.Equal(t, noticesMax, strings.Count(out.String(), "violation on key"))
 	golden.Equal(t, "said/"+t.Name(), out.String())
 }
@@ -41,25 +40,25 @@ func TestProgressReportsEachWaitOnce(t *testing.T) {
 	var out bytes.Buffer
 	m := NewRunProgress(&out, time.Minute)
 	for range 3 {
-		m.Show(harness.Snapshot{Phase: "healing", Awaits: "kill n1 to be healed"})
+		m.Show(runner.Snapshot{Phase: "healing", Awaits: "kill n1 to be healed"})
 	}
-	m.Show(harness.Snapshot{Phase: "recovering", Awaits: "n1 to serve"})
+	m.Show(runner.Snapshot{Phase: "recovering", Awaits: "n1 to serve"})
 	golden.Equal(t, "said/"+t.Name(), out.String())
 }
 
 func TestALogGetsNoStatusAfterTheClientsHaveStopped(t *testing.T) {
 	var out bytes.Buffer
 	m := NewRunProgress(&out, time.Minute)
-	m.Show(harness.Snapshot{Phase: "driving", Elapsed: 56 * time.Second})
-	m.Show(harness.Snapshot{Phase: "healing", Elapsed: 62 * time.Second})
+	m.Show(runner.Snapshot{Phase: "driving", Elapsed: 56 * time.Second})
+	m.Show(runner.Snapshot{Phase: "healing", Elapsed: 62 * time.Second})
 	require.Equal(t, "    56.0 s  driving  0 ok  0 failed  0 unknown  0/s  no fault\n", out.String())
 }
 
 func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
 	m := &RunProgress{StatusLine: &StatusLine{Width: 60}, planned: time.Minute}
-	s := harness.Snapshot{
+	s := runner.Snapshot{
 		Phase: "driving", Elapsed: 45 * time.Second, Leader: "n2", Term: 12, Faults: []string{"kill n4"},
-		Counts: loop.Counts{OK: 30144, Failed: 33, Unknown: 1014},
+		Counts: history.Counts{OK: 30144, Failed: 33, Unknown: 1014},
 	}
 	require.Equal(t, "  15s left  driving  30,144 ok  leader n2  kill n4", m.text(s))
 	s.Leader, s.Term, s.Led = "", 0, true
@@ -73,15 +72,15 @@ func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
 
 func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
 	m := &RunProgress{StatusLine: &StatusLine{Width: 80}, planned: time.Minute}
-	s := harness.Snapshot{
-		Phase: "driving", Elapsed: 45 * time.Second, Led: true, Counts: loop.Counts{OK: 30144},
+	s := runner.Snapshot{
+		Phase: "driving", Elapsed: 45 * time.Second, Led: true, Counts: history.Counts{OK: 30144},
 		Down: []history.NodeID{"n1", "n2"}, Injecting: []string{"restart n1, n2"},
 	}
 	require.Equal(t, "  15s left  driving  no leader  n1, n2 silent  restart n1, n2 (under way)", m.text(s))
 }
 
 func TestEachFaultLeavesALine(t *testing.T) {
-	s := harness.Snapshot{Phase: "driving", Injected: []history.Span{
+	s := runner.Snapshot{Phase: "driving", Injected: []history.Span{
 		{Start: 2 * time.Second, Text: "kill n1"}, {Start: 2100 * time.Millisecond, Text: "pause n2\x1b[2J"},
 	}}
 	for _, width := range []int{0, 80} {
@@ -118,6 +117,6 @@ func TestProgressQuotesThePanicOfANodeThatCannotRestart(t *testing.T) {
 	failure := "kill n1 was not healed: exited; " + live.FormatExitTail(func(int) string { return log })
 
 	var out bytes.Buffer
-	NewRunProgress(&out, time.Minute).Show(harness.Snapshot{Phase: "healing", HealErrors: []string{failure}})
+	NewRunProgress(&out, time.Minute).Show(runner.Snapshot{Phase: "healing", HealErrors: []string{failure}})
 	require.Contains(t, out.String(), "  kill n1 was not healed: exited; it logged: panic: no snapshot; trying again\n")
 }

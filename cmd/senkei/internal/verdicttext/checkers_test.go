@@ -9,20 +9,21 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/runner/loop"
+	"senkei/harness/record"
+	"senkei/history"
 	"senkei/internal/run/runcommand"
 )
 
 func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
-	finished := &harness.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
-	unfinished := &harness.SecondOpinion{
+	finished := &record.SecondOpinion{Summary: "Porcupine and Senkei's checker agree on all 38 keys", Keys: 38, Accepted: 38}
+	unfinished := &record.SecondOpinion{
 		Summary: "Porcupine and Senkei's checker agree on 36 of 38 keys; Senkei's checker alone decided 2 more",
 		Keys:    38, Accepted: 36, Unfinished: []string{"k1", "k2"},
 	}
 
 	for _, c := range []struct {
 		summary string
-		opinion *harness.SecondOpinion
+		opinion *record.SecondOpinion
 		want    string
 	}{
 		{"the history is linearizable", finished, "linearizable; " + finished.Summary},
@@ -32,7 +33,7 @@ func TestPorcupineTakesNoLineFromAValidVerdict(t *testing.T) {
 	} {
 		v := OfResult(runcommand.Checked{Result: harness.Result{
 			Verdict: "valid", Checks: checker.Verdict{Status: checker.Valid, Summary: c.summary}, Porcupine: c.opinion,
-			Counts: loop.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
+			Counts: history.Counts{OK: 29_195, Failed: 1430, Unknown: 72}, Duration: harness.Duration(61600 * time.Millisecond),
 			Faults: map[string]int{"kill": 7}, Report: "report.html",
 		}})
 		v.AddCode(RankLink, "Try more", "senkei hunt")
@@ -51,11 +52,11 @@ func TestAValidVerdictListsItsFaultsEvenIfPorcupineNeedsALine(t *testing.T) {
 		Checks: checker.Verdict{
 			Status: checker.Valid, Summary: "the history is linearizable, the replicas agree, and every expectation was met",
 		},
-		Porcupine: &harness.SecondOpinion{
+		Porcupine: &record.SecondOpinion{
 			Summary: "Porcupine and Senkei's checker agree on 2,236 of 2,238 keys", Keys: 2238, Accepted: 2236,
 			Unfinished: []string{"k1", "k2"},
 		},
-		Counts: loop.Counts{OK: 929_195, Failed: 11_430, Unknown: 1072}, Duration: harness.Duration(10 * time.Minute),
+		Counts: history.Counts{OK: 929_195, Failed: 11_430, Unknown: 1072}, Duration: harness.Duration(10 * time.Minute),
 		Faults: map[string]int{"kill": 7}, Report: "report.html",
 	}})
 	v.AddCode(RankLink, "Try more", "senkei hunt")
@@ -70,7 +71,7 @@ func TestAViolationThatPorcupineCouldNotConfirmSaysSo(t *testing.T) {
 	const summary = "only Senkei's checker decided: Porcupine ran out of time or memory on 1 key"
 	v := OfResult(runcommand.Checked{Result: harness.Result{
 		Verdict: "invalid", Checks: checker.Verdict{Status: checker.Invalid, Summary: "the history is not linearizable"},
-		BrokenKeys: []string{"k1"}, Porcupine: &harness.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
+		BrokenKeys: []string{"k1"}, Porcupine: &record.SecondOpinion{Summary: summary, Keys: 1, Unfinished: []string{"k1"}},
 	}})
 
 	var out strings.Builder

@@ -6,6 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/report"
 	"senkei/harness/report/junit"
 	"senkei/internal/base/cmdline"
@@ -92,7 +93,7 @@ func (v *Text) addWhy(r harness.Result) {
 		return
 	}
 	dir := harness.Dir(filepath.Dir(r.Report))
-	if t, err := dir.ReadTest(); err == nil && t.Runtime == harness.Virtual {
+	if t, err := dir.ReadTest(); err == nil && t.Runtime == record.Virtual {
 		v.AddCode(RankLink, "Diagnose", cmdline.Senkei("why", dir).String())
 	}
 }

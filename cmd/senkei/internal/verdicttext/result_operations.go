@@ -13,6 +13,7 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/report"
+	"senkei/harness/verdict/facts"
 	"senkei/harness/verdict/untested"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -175,7 +176,7 @@ func (v *Text) addExplanation(checks checker.Verdict) (namesFault bool) {
 }
 
 // addFacts adds what a failed run recorded. f may be nil.
-func (v *Text) addFacts(f *harness.Facts) {
+func (v *Text) addFacts(f *facts.Facts) {
 	for _, fact := range runcommand.FactsOf(f) {
 		importance := RankVerbose
 		if fact.Weight == runcommand.Brief {

@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runcommand"
@@ -83,7 +84,7 @@ func (v *Text) addExample(e ExampleRun) {
 		v.Add(RankEssential, "%s", e.Title)
 	}
 	var r harness.Result
-	var test harness.Test
+	var test record.Record
 	if e.Dir != "" { // if its files cannot be read, e.cause has to do
 		r, _ = harness.Dir(e.Dir).ReadResult()
 		test, _ = harness.Dir(e.Dir).ReadTest()

@@ -11,6 +11,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/runner"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 )
@@ -24,7 +25,7 @@ type Outcome struct {
 	// Takes is how long the run lasts. A test that sets it should run on the clock of package synctest.
 	Takes time.Duration
 	// Snapshots are passed to the run's observer as it begins.
-	Snapshots []harness.Snapshot
+	Snapshots []runner.Snapshot
 	// During, if set, takes the place of Takes and Err. It lasts as long as the run, may call the observer meanwhile, and must
 	// return when ctx ends. Only its error is that of Run, so that it can mimic real nodes, which give a verdict on an
 	// interrupted run.

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
@@ -55,7 +56,7 @@ type crossChecker struct {
 
 // A failureClass groups the failed runs that share one real run.
 type failureClass struct {
-	signature harness.Signature
+	signature signature.Signature
 	nodes     int
 }
 
@@ -65,7 +66,7 @@ func newCrossChecker() crossChecker {
 
 // needsCrossCheck reports whether a node of r has failed in a simulation of real programs.
 func (s *Runner) needsCrossCheck(r *experiment.Run) bool {
-	return !s.IsCrossChecked && r.Spec.Test.Runtime == harness.Virtual && r.Result.NodeFailed()
+	return !s.IsCrossChecked && r.Spec.Test.Runtime == record.Virtual && r.Result.NodeFailed()
 }
 
 // doubtIfControlDiffers makes r unknown if a node failed in it, and the control run fails only in the simulation.
@@ -78,7 +79,7 @@ func (s *Runner) doubtIfControlDiffers(ctx context.Context, r *experiment.Run) e
 	r.CrossChecks = slices.DeleteFunc(r.CrossChecks, func(check *experiment.Run) bool { return check.Spec.IsSimulated() })
 
 	reason := simulationSuspect + ". In this run, " + tally.Reason(r.Result.Checks)
-	if err := r.EditTest(func(t *harness.Test) { t.Unsupported = reason }); err != nil {
+	if err := r.EditTest(func(t *record.Record) { t.Unsupported = reason }); err != nil {
 		return err
 	}
 	return s.judge(ctx, r)

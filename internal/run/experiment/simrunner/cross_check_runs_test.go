@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
@@ -26,7 +27,7 @@ func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Runner, 
 	judge := func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 		test, err := dir.ReadTest()
 		s := failures[test.Seed]
-		result := harness.Result{Signature: s, Failures: harness.Failures{{Signature: s}}, Notes: test.Notes}
+		result := harness.Result{Signature: s, Failures: signature.Failures{{Signature: s}}, Notes: test.Notes}
 		if s.IsViolation() {
 			result.Checks.Status = checker.Invalid
 		}
@@ -36,7 +37,7 @@ func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Runner, 
 	play := func(seed uint64) *experiment.Run {
 		dir := harness.Dir(t.TempDir())
 		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: seed}}, Dir: dir, Temporary: dir}
-		require.NoError(t, r.Dir.WriteTest(r.Spec.Test))
+		require.NoError(t, r.Dir.WriteTest(record.Record{Test: r.Spec.Test}))
 		require.NoError(t, s.judge(t.Context(), r))
 		return r
 	}

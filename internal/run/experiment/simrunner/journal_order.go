@@ -8,6 +8,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/cluster/diskloss"
+	"senkei/harness/record"
 	"senkei/harness/verdict/signature"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"
@@ -51,19 +52,19 @@ func (s *Runner) tryJournalOrder(ctx context.Context, r *experiment.Run) error {
 		planned = planned.EndingAt(window.To + experiment.TailTime)
 	}
 
-	var trial harness.OrderTrial
+	var trial record.OrderTrial
 	for _, cut := range cuts {
 		explained, err := s.explainedBy(ctx, r, planned, cut)
 		if err != nil {
 			return err
 		}
-		trial = harness.OrderTrial{Cut: harness.Duration(cut[0].At), Explained: explained}
+		trial = record.OrderTrial{Cut: harness.Duration(cut[0].At), Explained: explained}
 		if len(explained) > 0 {
 			break
 		}
 	}
 
-	if err := r.EditTest(func(t *harness.Test) { t.OrderTrial = &trial }); err != nil {
+	if err := r.EditTest(func(t *record.Record) { t.OrderTrial = &trial }); err != nil {
 		return err
 	}
 	return s.judge(ctx, r)
@@ -95,7 +96,7 @@ func hasLoss(cut []diskloss.Cut, matches func(diskloss.Loss) bool) bool {
 // explainedBy returns those failures of r that need the broken order of a cut.
 func (s *Runner) explainedBy(
 	ctx context.Context, r *experiment.Run, planned experiment.Spec, cut []diskloss.Cut,
-) (explained []harness.Signature, _ error) {
+) (explained []signature.Signature, _ error) {
 	failures := r.Result.Failures
 
 	// A journal undoes a change that has overtaken a lost one. That also cures a store that mishandles this change
@@ -126,13 +127,13 @@ func (s *Runner) explainedBy(
 		if found, err = s.branchAsCrossCheck(ctx, r, planned.WithProbe(unordered)); err != nil {
 			return nil, err
 		}
-		explained = slices.DeleteFunc(explained, func(s harness.Signature) bool { return !found.HasSymptom(s) })
+		explained = slices.DeleteFunc(explained, func(s signature.Signature) bool { return !found.HasSymptom(s) })
 	}
 	return explained, nil
 }
 
 // branchAsCrossCheck plays a continuation of r, and returns its failures. Those that r lacks count with r.
-func (s *Runner) branchAsCrossCheck(ctx context.Context, r *experiment.Run, spec experiment.Spec) (harness.Failures, error) {
+func (s *Runner) branchAsCrossCheck(ctx context.Context, r *experiment.Run, spec experiment.Spec) (signature.Failures, error) {
 	branch, err := s.simulate(ctx, spec)
 	if err != nil {
 		return nil, err

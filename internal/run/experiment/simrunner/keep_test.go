@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/run/experiment"
 )
 
@@ -19,7 +20,7 @@ func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
 	for seed, overstays := range []bool{false, true} {
 		dir := harness.Dir(t.TempDir())
 		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: uint64(seed)}}, Dir: dir, Temporary: dir}
-		require.NoError(t, dir.WriteTest(r.Spec.Test))
+		require.NoError(t, dir.WriteTest(record.Record{Test: r.Spec.Test}))
 		if overstays {
 			r.MarkOverstayed("n1")
 		}
@@ -43,7 +44,7 @@ func TestAnInterruptedRunCountsOnlyWithAViolation(t *testing.T) {
 	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}, ChecksInterruptedRuns: true}}
 	dir := harness.Dir(t.TempDir())
 	r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store"}}, Dir: dir, Temporary: dir}
-	require.NoError(t, dir.WriteTest(r.Spec.Test))
+	require.NoError(t, dir.WriteTest(record.Record{Test: r.Spec.Test}))
 	require.False(t, s.judgeInterrupted(interrupted, r))
 
 	status = checker.Invalid

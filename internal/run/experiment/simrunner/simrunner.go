@@ -15,6 +15,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
+	"senkei/harness/runner"
 	"senkei/internal/gosim/coverage"
 	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"
@@ -51,7 +53,7 @@ func New(ctx context.Context, sys systems.System, t harness.Test, o Options) (*R
 	var build *launch.Build
 	var err error
 	switch {
-	case t.Runtime == harness.Simulated:
+	case t.Runtime == record.Simulated:
 		build, err = launch.NewEmptyBuild()
 	case o.Cover:
 		build, err = launch.NewCoverBuild(ctx, sys)
@@ -143,7 +145,7 @@ func (s *Runner) simulate(ctx context.Context, spec experiment.Spec) (*experimen
 }
 
 // record carries out a run in a temporary directory. progress may be nil. If ctx ends, the run may be only a beginning.
-func (s *Runner) record(ctx context.Context, spec experiment.Spec, progress func(harness.Snapshot)) (*experiment.Run, error) {
+func (s *Runner) record(ctx context.Context, spec experiment.Spec, progress func(runner.Snapshot)) (*experiment.Run, error) {
 	dir, err := s.build.TempRun()
 	if err != nil {
 		return nil, err

@@ -1,0 +1,80 @@
+package record
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// shellWord matches one word of a shell's command line, with its quotes.
+var shellWord = regexp.MustCompile(`(?s)(?:[^\s'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+`)
+
+// formerFlags holds the current names of the flags that a stored command may have, by subcommand and former name.
+var formerFlags = map[string]map[string]string{
+	"run":       {"--store": "--results"},
+	"replay":    {"--store": "--results"},
+	"maelstrom": {"--store": "--results"},
+	"hunt":      {"--store": "--results", "--time": "--budget"},
+	"shrink":    {"--store": "--results", "--time": "--budget"},
+	"sim":       {"--store": "--results", "--stop-at-first": "--fail-fast"},
+}
+
+// migrateCommand returns a stored command line in the spelling that senkei accepts. Any other text stays as it is.
+func migrateCommand(text string) string {
+	words := shellWord.FindAllString(text, -1)
+	start := slices.Index(words, "senkei") + 1
+	if start == 0 || start == len(words) {
+		return text
+	}
+
+	subcommand, args := words[start], slices.Clone(words[start+1:])
+	for i, arg := range args {
+		name, _, _ := strings.Cut(arg, "=")
+		if current, ok := formerFlags[subcommand][name]; ok {
+			args[i] = current + arg[len(name):]
+		}
+	}
+	if dir, from, to := findFlag(args, "--replay"); subcommand == "run" && dir != "" {
+		subcommand, args = "replay", slices.Concat([]string{dir}, args[:from], args[to:])
+	}
+	args = migrateRuntime(subcommand, args)
+
+	migrated := slices.Concat(words[:start], []string{subcommand}, args)
+	if slices.Equal(migrated, words) {
+		return text
+	}
+	return strings.Join(migrated, " ")
+}
+
+// migrateRuntime replaces "--runtime virtual" in args. To run the reference store, "--runtime sim" alone would choose its
+// state machines.
+func migrateRuntime(subcommand string, args []string) []string {
+	runtime, _, end := findFlag(args, "--runtime")
+	if runtime != Virtual {
+		return args
+	}
+	args[end-1] = strings.TrimSuffix(args[end-1], Virtual) + Simulated
+
+	system, _, _ := findFlag(args, "--system")
+	if system == "" && !strings.HasPrefix(args[0], "-") {
+		system = args[0]
+	}
+	isReference := system == "" || system == "node"
+	if subcommand == "run" && isReference && !slices.Contains(args, "--whole-program") {
+		return slices.Insert(args, end, "--whole-program")
+	}
+	return args
+}
+
+// findFlag returns the value of a flag, which args[start:end] give. The value is empty if args lack the flag.
+func findFlag(args []string, flag string) (value string, start, end int) {
+	for i, arg := range args {
+		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
+			return value, i, i + 1
+		}
+		if arg == flag && i+1 < len(args) {
+			return args[i+1], i, i + 2
+		}
+	}
+	return "", 0, 0
+}

@@ -1,0 +1,55 @@
+package record
+
+import (
+	"maps"
+	"os"
+	"sync"
+
+	"senkei/checker"
+	"senkei/harness/verdict/assertions"
+	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/signature"
+	"senkei/history"
+)
+
+// storedHistoryBytesMax bounds the history that is read to sign the result of an earlier release.
+const storedHistoryBytesMax = 16 << 20
+
+// migrateResult brings the stored result of the run in d into its current form.
+func (d Dir) migrateResult(r *Result) {
+	t, _ := d.ReadTest() // a result can be shown without its test
+	r.Replay = migrateCommand(r.Replay)
+
+	// The notes were stored only with their checks, and the remarks were not marked.
+	if r.Notes == nil {
+		r.Notes = append(NotesOf(r.Checks), t.ProblemNotes(r.Checks)...)
+	}
+	r.SortNotes(t)
+
+	if r.Signature.IsZero() && r.Checks.Status != checker.Valid {
+		d.signStored(r, t)
+	}
+}
+
+// formerKinds holds the kinds of the violations that earlier releases stored with only the name of their check.
+var formerKinds = map[string]checker.Kind{
+	"node logs":                ForbiddenLine,
+	"store assertions":         assertions.Failed,
+	"Raft invariants":          BrokenInvariant,
+	"service after the faults": expect.NoService,
+}
+
+// signStored derives the failures of a result that an earlier release wrote.
+func (d Dir) signStored(r *Result, t Record) {
+	byKey := sync.OnceValue(func() map[string][]history.Op {
+		if info, err := os.Stat(d.History()); err != nil || info.Size() > storedHistoryBytesMax {
+			return nil
+		}
+		h, _ := history.ReadFile(d.History()) // the verdict alone gives a coarser signature
+		return maps.Collect(h.ByKey())
+	})
+
+	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
+	d.Sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil }, WrongAnswers{})
+	r.Signature, r.Failures = signed.Signature, signed.Failures
+}

@@ -1,0 +1,54 @@
+package record
+
+import (
+	"slices"
+
+	"senkei/harness/cluster"
+	"senkei/harness/verdict/facts"
+	"senkei/history"
+)
+
+// RulesVersion numbers the rules by which the clients and the faults of a run act. Every run follows the current rules. A
+// failure that was recorded under other rules may be out of their reach, so its absence confirms no fix.
+//
+// Raise it when the same input and the same answers of a store lead to other requests or faults. Every saved scenario must
+// then be measured again.
+const RulesVersion = 2
+
+// Record is the content of test.json: a run's input, and how the run went. The runner writes the file when it starts,
+// and again with the outcome when it ends. The verdict is made from it, so a run can be checked again at any time.
+//
+// The fields of all parts lie side by side in the file. Their JSON names are a stored format, and must not change. See
+// docs/compatibility.md.
+type Record struct {
+	Test
+	Derived
+	Outcome
+}
+
+// Derived holds the facts that a run learns from the system and the schedule, before its cluster starts. The verdict
+// needs them because it sees neither.
+type Derived struct {
+	// KeyPrefix is the prefix that every key has in the store. The history records the keys without it. It is
+	// set only if the store may hold data from before the run.
+	KeyPrefix string `json:"key_prefix,omitempty"`
+	// Secrets names the environment variables whose values are masked wherever the nodes' logs are quoted. It is set only
+	// in stored runs whose logs were saved without masking.
+	Secrets []string `json:"secrets,omitempty"`
+	// Logs says which checks apply to the nodes' own output, such as lines that must not appear.
+	Logs cluster.LogChecks `json:"logs,omitzero"`
+	// WorkloadProgram is set if the store has a workload program.
+	WorkloadProgram bool `json:"workload_program,omitempty"`
+	// Replicas is set if the nodes that serve clients are asked for their index and hash.
+	Replicas bool `json:"replicas,omitempty"`
+	// ReplicasAtRest is set if their hashes need agree only once they have settled.
+	ReplicasAtRest bool `json:"replicas_at_rest,omitempty"`
+	// Plays says which steps of the planned schedule belong to which scene.
+	Plays []facts.Play `json:"plays,omitempty"`
+}
+
+// SurvivingClientNodes returns the nodes that serve clients, without those that have stopped for good.
+func (t Record) SurvivingClientNodes() []history.NodeID {
+	hasCrashed := func(n history.NodeID) bool { return slices.Contains(t.Crashed, n) }
+	return slices.DeleteFunc(slices.Clone(t.ClientNodes()), hasCrashed)
+}

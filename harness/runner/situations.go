@@ -1,0 +1,30 @@
+package runner
+
+import (
+	"slices"
+	"time"
+
+	"senkei/harness/cluster"
+	"senkei/harness/verdict/situation"
+	"senkei/history"
+	"senkei/nemesis"
+	"senkei/workloads"
+)
+
+// trackSituations connects a new tracker to the run's polls and faults. The caller must pass it the operations.
+func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
+	tracker := situation.NewTracker(situation.Setup{
+		Nodes: r.poller.nodes, ReportsLeader: r.poller.leaders,
+		HasReads: slices.ContainsFunc(w.Functions, history.Func.Looks), CanRepeat: cluster.RepeaterOf(r.cluster) != nil,
+	})
+
+	r.poller.onPoll = func(all []cluster.Status, now time.Duration) {
+		tracker.AddPoll(all, now)
+		r.injector.Answered(all, now)
+	}
+	r.injector.OnFaults(tracker.SetFaults)
+	if r.test.Profile == nemesis.DefaultMix && followsStore(r.test) && !r.test.HasOnlyProgram() {
+		r.injector.PreferScenes(func(scene string, plays int) bool { return r.needsPlay(w, scene, plays) })
+	}
+	return tracker
+}
