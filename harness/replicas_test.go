@@ -13,7 +13,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/replicas"
+	"senkei/harness/record/replicas"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

@@ -12,7 +12,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/replicas"
+	"senkei/harness/record/replicas"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"

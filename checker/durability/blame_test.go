@@ -12,7 +12,7 @@ import (
 	"senkei/checker/durability"
 	"senkei/checker/linearizable"
 	"senkei/checker/models"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 )
 

@@ -15,7 +15,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/dev/testlevel"
 	"senkei/internal/replay/recording"

@@ -13,7 +13,7 @@ import (
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // The store never exits by itself, so all its coverage comes from killed processes.

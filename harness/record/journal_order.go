@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster/diskloss"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // This file decides whether a failure needs a power cut that the journals of ext4 and XFS prevent.

@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"senkei/checker"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
+	"senkei/harness/record/signature"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 )
 

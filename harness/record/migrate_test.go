@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // migrate returns the test whose JSON has the given fields.

@@ -6,12 +6,11 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/replicas"
+	"senkei/harness/record/signature"
+	"senkei/harness/record/untested"
 	"senkei/harness/verdict/expect"
 	"senkei/harness/verdict/recovery"
-	"senkei/harness/verdict/replicas"
-	"senkei/harness/verdict/runcheck"
-	"senkei/harness/verdict/signature"
-	"senkei/harness/verdict/untested"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
@@ -95,7 +94,7 @@ func (r *Result) SortNotes(t Record) {
 		}
 	}
 	for _, v := range r.Checks.Parts {
-		if v.Kind == runcheck.PromptUnknowns {
+		if v.Kind == PromptUnknowns {
 			remarks = append(remarks, v.Reason)
 		}
 	}

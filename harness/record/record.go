@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/history"
 )
 

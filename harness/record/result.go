@@ -5,10 +5,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/harness/record/facts"
+	"senkei/harness/record/signature"
 	"senkei/harness/report"
-	"senkei/harness/verdict/facts"
 	"senkei/harness/verdict/recovery"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/parallel"
-	"senkei/harness/verdict/assertions"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/assertions"
+	"senkei/harness/record/promise"
+	"senkei/harness/record/signature"
 	"senkei/harness/verdict/recovery"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"

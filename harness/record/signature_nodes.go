@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"senkei/checker"
+	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/signature"
 	"senkei/harness/verdict/recovery"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/textfmt"

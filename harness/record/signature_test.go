@@ -10,8 +10,8 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record/rundir"
+	"senkei/harness/record/signature"
 	"senkei/harness/verdict/recovery"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/nemesis"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 )
 
 // Simulated is the Test.Runtime of runs on virtual time whose nodes are state machines.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"senkei/checker/violation"
-	recorded "senkei/harness/verdict/facts"
+	recorded "senkei/harness/record/facts"
 	"senkei/history"
 	"senkei/internal/base/exchange"
 	"senkei/internal/base/textfmt"

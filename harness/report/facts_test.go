@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	recorded "senkei/harness/verdict/facts"
+	recorded "senkei/harness/record/facts"
 	"senkei/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
-	recorded "senkei/harness/verdict/facts"
+	recorded "senkei/harness/record/facts"
 	"senkei/history"
 )
 

@@ -10,7 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/harness/record/diagnosis"
-	recorded "senkei/harness/verdict/facts"
+	recorded "senkei/harness/record/facts"
 	"senkei/history"
 )
 

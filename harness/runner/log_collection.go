@@ -9,8 +9,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
+	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/assertions"
 	"senkei/internal/base/cmdline"
 )
 

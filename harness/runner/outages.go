@@ -7,7 +7,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

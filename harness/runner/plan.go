@@ -8,7 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
 )

@@ -11,8 +11,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
+	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/nemesis"
 )

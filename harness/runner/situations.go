@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/situation"
+	"senkei/harness/record/situation"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

@@ -6,8 +6,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record/nodelog"
+	"senkei/harness/record/untested"
 	"senkei/harness/report"
-	"senkei/harness/verdict/untested"
 	"senkei/history"
 	"senkei/nemesis"
 )

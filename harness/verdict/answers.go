@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/parallel"
-	"senkei/harness/verdict/election"
+	"senkei/harness/record/election"
+	"senkei/harness/record/replicas"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

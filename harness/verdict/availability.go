@@ -7,8 +7,8 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
+	"senkei/harness/record/facts"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/facts"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
 )

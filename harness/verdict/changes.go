@@ -7,7 +7,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/changes"
 	"senkei/harness/record"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

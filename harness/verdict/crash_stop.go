@@ -6,7 +6,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/facts"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/facts"
-	"senkei/harness/verdict/timeline"
+	"senkei/harness/verdict/internal/timeline"
 	"senkei/history"
 	"senkei/nemesis"
 )

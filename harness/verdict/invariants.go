@@ -8,9 +8,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/facts"
+	"senkei/harness/record/signature"
 	"senkei/harness/report"
-	"senkei/harness/verdict/facts"
-	"senkei/harness/verdict/signature"
 	"senkei/internal/base/textfmt"
 )
 

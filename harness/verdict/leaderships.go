@@ -8,10 +8,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/election"
+	"senkei/harness/record/promise"
 	"senkei/harness/report"
-	"senkei/harness/verdict/election"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

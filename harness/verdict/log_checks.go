@@ -9,8 +9,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/stacktrace"
 	"senkei/harness/record"
+	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/assertions"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
 )

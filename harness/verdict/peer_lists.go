@@ -5,7 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 )
 
 // peerFreeViolations lists the kinds of violation that a node commits whatever it knows of its peers.

@@ -11,9 +11,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/assertions"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

@@ -8,7 +8,7 @@ import (
 	"senkei/checker/converge"
 	"senkei/checker/parallel"
 	"senkei/harness/record"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/workloads"
 )

@@ -9,7 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/runcheck"
+	"senkei/harness/verdict/internal/runcheck"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -18,8 +18,8 @@ import (
 	"senkei/checker/parallel"
 	"senkei/checker/pipeline"
 	"senkei/harness/record"
+	"senkei/harness/record/promise"
 	"senkei/harness/verdict/blame"
-	"senkei/harness/verdict/promise"
 	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )

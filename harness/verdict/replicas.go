@@ -6,8 +6,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/replicas"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"

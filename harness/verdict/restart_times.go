@@ -7,10 +7,10 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/promise"
 	"senkei/harness/report"
 	"senkei/harness/verdict/blame"
 	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

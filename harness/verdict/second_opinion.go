@@ -14,7 +14,7 @@ import (
 	"senkei/checker/linearizable/secondopinion"
 	"senkei/checker/parallel"
 	"senkei/harness/record"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"

@@ -10,9 +10,9 @@ import (
 
 	"senkei/checker/parallel"
 	"senkei/harness/cluster/diskloss"
+	"senkei/harness/record/facts"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/facts"
-	"senkei/harness/verdict/timeline"
+	"senkei/harness/verdict/internal/timeline"
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"

@@ -11,7 +11,7 @@ import (
 	"senkei/checker/pipeline"
 	"senkei/checker/violation"
 	"senkei/harness/record"
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/nemesis"

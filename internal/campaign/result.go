@@ -8,7 +8,7 @@ import (
 	"io"
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // Result holds the outcomes of some of a campaign's shards, from a single shard up to all of them.

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 )
 

@@ -18,7 +18,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/simrunner"

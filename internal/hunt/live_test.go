@@ -10,7 +10,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 func TestAnUndecidedOpeningIsTriedAgainAtOnceAndAlone(t *testing.T) {

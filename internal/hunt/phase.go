@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // phase says what the violations so far mean for the hunt.

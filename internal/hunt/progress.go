@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/tally"
 )

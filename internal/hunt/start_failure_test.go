@@ -11,8 +11,8 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/signature"
 	"senkei/harness/runner"
-	"senkei/harness/verdict/signature"
 	"senkei/internal/base/dockerapi"
 )
 

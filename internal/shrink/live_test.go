@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 	"senkei/internal/run/reproduce"

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/systems"
 	"senkei/internal/run/usage"

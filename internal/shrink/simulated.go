@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"

@@ -12,7 +12,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/gosim/job"
 	"senkei/internal/run/experiment"

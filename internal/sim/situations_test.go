@@ -51,10 +51,7 @@ func playTest(t *testing.T, test harness.Test, electionTimeout time.Duration) (_
 
 	ended, err := dir.ReadTest()
 	require.NoError(t, err)
-	for _, scene := range ended.Played {
-		played = append(played, scene)
-	}
-	return result, played
+	return result, ended.Played
 }
 
 // playSchedule runs the given faults on state machines, and judges the run.

@@ -12,7 +12,7 @@ package sweep
 import (
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/campaign"
 	"senkei/internal/run/runsetup"

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/tally"
 	"senkei/internal/sim/simulation"
 	"senkei/internal/sim/trial"

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/processes"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/tally"

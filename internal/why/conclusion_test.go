@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/gostack"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/base/gostack"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/trace"

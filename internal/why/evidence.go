@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/base/gostack"
 	"senkei/internal/gosim/trace"
 )

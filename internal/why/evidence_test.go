@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/history"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/trace"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/gosim/trace"
 )
 

@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
+	"senkei/harness/record/facts"
 	"senkei/harness/record/nodelog"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/facts"
 	"senkei/internal/base/textfmt"
 )
 

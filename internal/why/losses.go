@@ -10,7 +10,7 @@ import (
 
 	"senkei/harness/cluster/diskloss"
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/gosim/trace"
 )
 

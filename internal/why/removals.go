@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster/diskloss"
-	"senkei/harness/verdict/facts"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/facts"
+	"senkei/harness/record/signature"
 	"senkei/internal/gosim/trace"
 )
 

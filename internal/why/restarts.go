@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/gosim/trace"
 )
 

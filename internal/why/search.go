@@ -8,7 +8,7 @@ import (
 
 	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/replay/proof"
 	"senkei/internal/run/experiment"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/trace"

@@ -13,8 +13,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record/diagnosis"
-	"senkei/harness/verdict/facts"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/facts"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"

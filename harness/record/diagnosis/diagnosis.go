@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 	"senkei/internal/base/gostack"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/record/facts"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/facts"
 	"senkei/history"
 	"senkei/internal/base/logline"
 )

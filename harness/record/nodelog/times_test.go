@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/record/facts"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/facts"
 	"senkei/history"
 )
 

@@ -2,7 +2,7 @@ package declared
 
 import (
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 	"senkei/history"
 )
 

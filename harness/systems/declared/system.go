@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 
 	"senkei/harness/cluster"
+	"senkei/harness/record/assertions"
 	"senkei/harness/systems/declared/description"
 	"senkei/harness/systems/declared/internal/protocol"
 	"senkei/harness/systems/declared/program"
-	"senkei/harness/verdict/assertions"
 	"senkei/history"
 	"senkei/internal/base/redact"
 	"senkei/internal/base/textfmt"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/election"
 	"senkei/harness/verdict/blame"
-	"senkei/harness/verdict/election"
 	"senkei/history"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/tally"

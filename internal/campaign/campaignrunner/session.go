@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/campaign"
 	"senkei/internal/run/tally"
 )

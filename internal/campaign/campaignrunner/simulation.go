@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/processes"
 	"senkei/internal/campaign"
 	"senkei/internal/run/binaries"

@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/campaign"
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/tally"

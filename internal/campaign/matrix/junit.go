@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
+	"senkei/harness/record/signature"
 	"senkei/harness/report/junit"
-	"senkei/harness/verdict/signature"
 	"senkei/internal/base/cmdline"
 )
 

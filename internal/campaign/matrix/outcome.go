@@ -11,7 +11,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // Status classifies the outcome of testing one cell of a matrix, that is, one combination of parameters.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 func TestThePatternsOfFixedBugsCompile(t *testing.T) {

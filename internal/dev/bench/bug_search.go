@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/output"
 )
 

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // This file lists the bugs that the "bugs" command looks for.

@@ -17,7 +17,7 @@ import (
 // file and a function.
 var mayReadText = map[string]string{
 	"checker/violation/stored_texts.go":          "files that record no targets",
-	"harness/verdict/signature/released.go":      "results that record no kinds, and the lines of earlier releases",
+	"harness/record/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
 	"harness/record/migrate.go":                  "runs that record a fact only within a text",
 	"harness/record/problems.go: parseExit":      "runtimes that report an exit only as a text",
 	"harness/record/notes.go: Warnings":          "a stored result marks its remarks by repeating them",
@@ -30,15 +30,15 @@ var mayReadText = map[string]string{
 	"internal/dev/picturetest/sentences.go":      "a test that reads a report as a person would",
 
 	// These compare two texts from the same source, which a rewording changes alike.
-	"checker/keys.go: BrokenKeys":                  "finds the parts that belong to the same check",
-	"harness/verdict/signature/signature.go: IsOf": "the property of a signature is an identifier",
-	"checker/verdict.go: joinSummaries":            "avoids saying a thing twice",
-	"harness/report/page.go: newPage":              "avoids saying a thing twice",
-	"harness/report/verdict.go: verdictRows":       "avoids saying a thing twice",
-	"harness/report/verdict.go: newWeakerModels":   "avoids saying a thing twice",
-	"nemesis/fault.go: With":                       "avoids saying a thing twice",
-	"cmd/senkei/faults.go: listFaults":             "shortens a line for display",
-	"internal/base/redact/redact.go: Error":        "masks secrets",
+	"checker/keys.go: BrokenKeys":                 "finds the parts that belong to the same check",
+	"harness/record/signature/signature.go: IsOf": "the property of a signature is an identifier",
+	"checker/verdict.go: joinSummaries":           "avoids saying a thing twice",
+	"harness/report/page.go: newPage":             "avoids saying a thing twice",
+	"harness/report/verdict.go: verdictRows":      "avoids saying a thing twice",
+	"harness/report/verdict.go: newWeakerModels":  "avoids saying a thing twice",
+	"nemesis/fault.go: With":                      "avoids saying a thing twice",
+	"cmd/senkei/faults.go: listFaults":            "shortens a line for display",
+	"internal/base/redact/redact.go: Error":       "masks secrets",
 
 	// These read what other programs wrote.
 	"harness/cluster/docker/daemon.go: canUpdate":                            "the Docker daemon",

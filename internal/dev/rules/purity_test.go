@@ -34,8 +34,8 @@ var pure = []string{
 
 	// plan and harness
 	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
-	"harness/systems/reference", "harness/verdict/blame", "harness/verdict/election", "harness/verdict/expect",
-	"harness/verdict/replicas", "harness/verdict/signature",
+	"harness/systems/reference", "harness/verdict/blame", "harness/record/election", "harness/verdict/expect",
+	"harness/record/replicas", "harness/record/signature",
 
 	// run and features
 	"internal/sim", "internal/sim/internal/", "internal/sim/invariants", "internal/sim/rules", "internal/sim/steps",

@@ -14,11 +14,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/dev/golden"
 )
 
-// kindsWithoutWords lists the kinds that need no row in harness/verdict/signature/kinds.go.
+// kindsWithoutWords lists the kinds that need no row in harness/record/signature/kinds.go.
 var kindsWithoutWords = []string{
 	// These are signed with further facts of the run.
 	"not-linearizable", "lost", "missing", "node-crashed", "node-exited", "no-restart", "forbidden-line",
@@ -40,7 +40,7 @@ func TestKindsAndTheirSignaturesStayTheSame(t *testing.T) {
 
 			v := checker.Verdict{Property: "CHECK", Kind: checker.Kind(kind)}
 			if _, hasRow := signature.OfKind(v); !hasRow {
-				t.Errorf("%s: the kind %s needs a row in harness/verdict/signature/kinds.go", s.path, kind)
+				t.Errorf("%s: the kind %s needs a row in harness/record/signature/kinds.go", s.path, kind)
 			}
 			v.Subject = "SUBJECT"
 			signed, _ := signature.OfKind(v)
@@ -94,7 +94,7 @@ func TestEveryViolationHasAKind(t *testing.T) {
 			continue
 		}
 		for _, at := range violationsWithoutKind(s.file) {
-			t.Errorf("%s: this Invalid verdict needs a Kind, and a row in harness/verdict/signature/kinds.go", s.set.Position(at))
+			t.Errorf("%s: this Invalid verdict needs a Kind, and a row in harness/record/signature/kinds.go", s.set.Position(at))
 		}
 	}
 }

@@ -25,6 +25,7 @@ const warningList = "docs/reference/warnings.md"
 var verdictPackages = []string{
 	"cmd/senkei/", "senkeitest/", "simtest",
 	"checker/changes", "checker/converge", "checker/linearizable/secondopinion", "checker/parallel", "checker/pipeline",
+	"checker/violation",
 	"harness", "harness/record/", "harness/runner/", "harness/verdict/",
 	"internal/campaign", "internal/campaign/campaignrunner", "internal/campaign/matrix", "internal/certcheck",
 	"internal/course/labrunner", "internal/gosim/launch", "internal/hunt", "internal/maelstrom", "internal/replay/",
@@ -48,11 +49,11 @@ var needsNoEntry = map[string]string{
 	"cmd/senkei/internal/simcmd/user_node_output.go: addSavedPlan":         neverValid,
 	"cmd/senkei/internal/verdicttext/groups.go: AddGroups":                 neverValid,
 	"harness/verdict/expect/served.go: Scan":                               neverValid,
-	"harness/verdict/facts.go":                                             neverValid,
+	"harness/verdict/facts.go":                                              neverValid,
 	"harness/verdict/judge.go: write":                                      neverValid,
 	"internal/replay/proof/trial.go: Run":                                  neverValid,
 	"internal/maelstrom/judge.go: annotate":                                neverValid,
-	"harness/verdict/facts/facts.go":                                       neverValid,
+	"harness/record/facts/facts.go":                                        neverValid,
 	"checker/pipeline/check.go: addDetails":                                neverValid,
 	"internal/run/tally/tally.go: Abort":                                   neverValid,
 	"checker/violation/picture.go":                                         neverValid,
@@ -143,8 +144,8 @@ func TestTheSearchForUnlistedWarningsFindsThem(t *testing.T) {
 		`v.Warn("a node lied")`:                                            1,
 		`v.Warn("the run was slow")`:                                       0,
 		`v.Warn("the run was slow"); v.Warn("a node lied")`:                1,
-		`text := "the run " + "was slow"; r.note(warningNote, text)`:       0,
-		`text := "a node lied"; r.note(warningNote, text)`:                 1,
+		`text := "the run " + "was slow"; r.note(record.WarningNote, text)`:       0,
+		`text := "a node lied"; r.note(record.WarningNote, text)`:                 1,
 		`r.Notes = append(r.Notes, "a node lied")`:                         1,
 		`v.Warn("%s", r.describeLie())`:                                    1,
 		`v.Warn("%s", r.describeLoad())`:                                   0,
@@ -246,7 +247,7 @@ func warningAt(n ast.Node, isValidAtFirst bool) ast.Node {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		isMarked := slices.ContainsFunc(n.Args, func(arg ast.Expr) bool {
-			return hasName(arg, "warningNote", "RankWarning") || strings.HasPrefix(types.ExprString(arg), `"Warning: `)
+			return hasName(arg, "WarningNote", "RankWarning") || strings.HasPrefix(types.ExprString(arg), `"Warning: `)
 		})
 		if isMarked || hasName(n.Fun, "Warn", "AddWarning", "AddDoubt", "asWarning") {
 			return n

@@ -13,7 +13,7 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/checkout"
 	"senkei/internal/run/binaries"
 	"senkei/internal/run/experiment"

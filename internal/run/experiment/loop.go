@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 var (

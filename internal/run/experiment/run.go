@@ -8,7 +8,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/tally"

@@ -3,7 +3,7 @@ package experiment
 import (
 	"slices"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // Target is a recorded failure that other runs are compared with. [Target.Match] is the one rule for "the same failure".

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 )

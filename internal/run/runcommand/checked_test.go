@@ -13,7 +13,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/isolation"
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 func TestOnlyARunWhoseFailuresAreAllKnownExitsWithZero(t *testing.T) {

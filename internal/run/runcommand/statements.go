@@ -5,7 +5,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/verdict/facts"
+	"senkei/harness/record/facts"
 )
 
 // A stored result ranks its sentences by listing some of them twice: Remarks repeats some Notes, Brief some facts, and

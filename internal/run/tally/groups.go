@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // This file groups the runs that did not pass by their signatures. A run with several failures is in several groups.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 func TestTheWholeGetsACaseUnlessAGroupAccountsForItsVerdict(t *testing.T) {

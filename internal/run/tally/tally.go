@@ -23,7 +23,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/signature"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/sim"

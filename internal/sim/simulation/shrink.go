@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"

@@ -9,7 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"

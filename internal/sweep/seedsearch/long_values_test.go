@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/experiment/experimenttest"
 )

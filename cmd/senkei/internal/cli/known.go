@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 // KnownFlag is the pflag.Value of --known. It reads the file at once, so that a mistake costs no run.

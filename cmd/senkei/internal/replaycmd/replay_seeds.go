@@ -19,7 +19,7 @@ import (
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/dev/golden"
 	"senkei/internal/replay/proof"
 	"senkei/internal/replay/recording"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"senkei/cmd/senkei/internal/terminal"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/sim/simulation"
 )

@@ -16,7 +16,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/checkout"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/campaign"

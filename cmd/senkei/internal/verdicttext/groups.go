@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/tally"

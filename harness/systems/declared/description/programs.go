@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 )
 
 // Program describes a client program: a user's executable that talks to the store on Senkei's behalf. Each

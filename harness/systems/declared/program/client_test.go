@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 	"senkei/history"
 	"senkei/internal/base/processes"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"senkei/harness/internal/openfiles"
+	"senkei/harness/record/assertions"
 	"senkei/harness/systems/declared/internal/protocol"
-	"senkei/harness/verdict/assertions"
 	"senkei/internal/base/child"
 	"senkei/internal/base/logline"
 	"senkei/internal/base/redact"

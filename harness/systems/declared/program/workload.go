@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/assertions"
+	"senkei/harness/record/assertions"
 )
 
 // maxWorkloadLogBytes limits the log of a workload program. It is generous, because that log is the only record of the

@@ -11,8 +11,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record/signature"
 	"senkei/harness/runner"
-	"senkei/harness/verdict/signature"
 	"senkei/internal/run/experiment"
 )
 

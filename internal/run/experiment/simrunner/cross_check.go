@@ -10,7 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/gosim/launch"
 	"senkei/internal/run/experiment"

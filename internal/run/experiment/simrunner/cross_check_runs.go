@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 )
 

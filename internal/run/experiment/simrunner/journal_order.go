@@ -9,7 +9,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/diskloss"
 	"senkei/harness/record"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/experiment"
 )

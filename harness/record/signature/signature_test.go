@@ -9,7 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/durability"
 	"senkei/checker/specs"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"senkei/checker/violation"
-	"senkei/harness/verdict/election"
+	"senkei/harness/record/election"
 	"senkei/history"
 )
 

@@ -12,6 +12,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -104,10 +105,6 @@ type Unknowns struct {
 	OpTimeout time.Duration
 }
 
-// PromptUnknowns is the kind of the verdict of [Unknowns] if the outcomes were not timeouts. Some stores answer in ways
-// that leave the outcome open, and no setting changes that. The reason is then a remark, and not a warning.
-const PromptUnknowns checker.Kind = "prompt-unknowns"
-
 // The [Unknowns] check warns if the number of unknown outcomes reaches both of these thresholds. It counts
 // only the operations that began after the store's start, and ended before the first fault.
 const (
@@ -157,7 +154,7 @@ func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 			"If they timed out, lower --rate or --clients, or raise --op-timeout, in `senkei run`. The first: %s",
 			unknown, total, checker.Cause(first))
 	case areMany(unknown):
-		v.Kind = PromptUnknowns
+		v.Kind = record.PromptUnknowns
 		v.Reason = fmt.Sprintf("Without any fault, %d of %d operations ended in a way that leaves their outcome unknown. "+
 			"The first: %s", unknown, total, checker.Cause(first))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -64,6 +65,6 @@ func TestOnlyTimeoutsGetAdviceOnTheRate(t *testing.T) {
 	require.Contains(t, scan(Unknowns{OpTimeout: took}, nil, ops...).Reason, "--rate")
 
 	prompt := scan(Unknowns{OpTimeout: 100 * took}, nil, ops...)
-	require.Equal(t, PromptUnknowns, prompt.Kind)
+	require.Equal(t, record.PromptUnknowns, prompt.Kind)
 	require.NotContains(t, prompt.Reason, "--rate")
 }

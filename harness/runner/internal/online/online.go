@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/promise"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/promise"
 	"senkei/history"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record/situation"
 	"senkei/harness/report"
-	"senkei/harness/verdict/situation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"

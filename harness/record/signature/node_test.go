@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/diskloss"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 	"senkei/history"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/verdict/signature"
+	"senkei/harness/record/signature"
 )
 
 func TestALineForAnUnorderedPowerCutHidesNoOrdinaryOne(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/violation"
 	"senkei/harness/cluster/diskloss"
-	"senkei/harness/verdict/election"
+	"senkei/harness/record/election"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record/situation"
 	"senkei/harness/report"
-	"senkei/harness/verdict/situation"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/verdict/promise"
+	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/workloads"
 )
