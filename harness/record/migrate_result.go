@@ -7,8 +7,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record/assertions"
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/signature"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 )
 
@@ -36,7 +36,7 @@ var formerKinds = map[string]checker.Kind{
 	"node logs":                ForbiddenLine,
 	"store assertions":         assertions.Failed,
 	"Raft invariants":          BrokenInvariant,
-	"service after the faults": expect.NoService,
+	"service after the faults": recovery.NoService,
 }
 
 // signStored derives the failures of a result that an earlier release wrote.

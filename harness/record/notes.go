@@ -6,11 +6,10 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/replicas"
 	"senkei/harness/record/signature"
 	"senkei/harness/record/untested"
-	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/recovery"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
@@ -137,7 +136,7 @@ func (r Result) hasStopped() bool {
 
 // IsOutage reports whether a violation of the given kind means that the service, or a part of it, has stopped.
 func IsOutage(k checker.Kind) bool {
-	return k == expect.NoService || k == recovery.ReadOnly || k == replicas.Stuck || recovery.IsGap(k)
+	return k == recovery.NoService || k == recovery.ReadOnly || k == replicas.Stuck || recovery.IsGap(k)
 }
 
 // reasonQuotes reports whether the reason of a verdict that is not valid contains the whole note. A long reason does

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 

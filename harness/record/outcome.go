@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/record/recovery"
 	"senkei/harness/report"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"

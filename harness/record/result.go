@@ -6,9 +6,9 @@ import (
 	"senkei/checker"
 	"senkei/checker/consistency"
 	"senkei/harness/record/facts"
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/signature"
 	"senkei/harness/report"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )
 

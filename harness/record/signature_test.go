@@ -9,9 +9,9 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/rundir"
 	"senkei/harness/record/signature"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )
 

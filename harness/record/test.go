@@ -8,7 +8,6 @@ import (
 	"senkei/checker/isolation"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -148,7 +147,7 @@ type Test struct {
 	// built-in kind of the same name.
 	Defined []nemesis.Definition `json:"defined_faults,omitempty"`
 	// The expectations from the schedule, such as "commits: none".
-	Expect []expect.Expectation `json:"expect,omitempty"`
+	Expect []nemesis.StepExpectation `json:"expect,omitempty"`
 }
 
 // Provenance says where, and by which command, a run was made. It has no effect on the run's course.

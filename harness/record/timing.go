@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"senkei/harness/verdict/expect"
+	"senkei/harness/record/polling"
 )
 
 // DefaultRecoveryTime is the default of [Test.RecoveryTime]. A healthy store needs about a second to follow one leader after
@@ -36,9 +36,9 @@ func (t Record) SettleTime() time.Duration {
 // fresh answers. After them, a verdict rests on the answers, so a node gets as long as clients give it.
 func (t Test) PollTimeoutAfterHealing(since time.Duration) time.Duration {
 	if !t.MustRecover() || since < StallTime {
-		return expect.PollTimeout
+		return polling.Timeout
 	}
-	return max(expect.PollTimeout, time.Duration(t.OpTimeout))
+	return max(polling.Timeout, time.Duration(t.OpTimeout))
 }
 
 // surgeRate is the number of operations per second at the start of a nemesis.Burst on virtual time.

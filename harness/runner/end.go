@@ -18,7 +18,6 @@ import (
 	"senkei/harness/record/rundir"
 	"senkei/harness/report"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/nemesis"
@@ -134,7 +133,7 @@ func (r *run) finish(p Parts) {
 func (r *run) recordMajority(planned nemesis.Schedule) {
 	// Such a fault ends when the majority serves, or when the run is stopped. Only one that has lasted longer than the
 	// store may take can show a broken promise.
-	r.outcome.Expect = slices.DeleteFunc(slices.Clone(r.outcome.Expect), func(e expect.Expectation) bool {
+	r.outcome.Expect = slices.DeleteFunc(slices.Clone(r.outcome.Expect), func(e nemesis.StepExpectation) bool {
 		return planned[e.Step-1].Scene != "" && !r.injector.Outlasted(e.Step, e.Within())
 	})
 

@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/recovery"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )
 

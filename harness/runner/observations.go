@@ -6,9 +6,9 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
 	"senkei/harness/record/rundir"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 )
 
@@ -36,7 +36,7 @@ func newObservationLog(path string) (*observationLog, error) {
 }
 
 // add records the results of one poll. A node that did not answer has an empty status.
-func (l *observationLog) add(all []expect.Observation) error {
+func (l *observationLog) add(all []polling.Observation) error {
 	for i, o := range all {
 		if !o.Silent {
 			l.count(i, o.Status)

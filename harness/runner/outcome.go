@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"senkei/harness/record"
-	"senkei/harness/verdict/expect"
+	"senkei/nemesis"
 )
 
 // outcome collects everything that a run finds out. The run never changes its test, but fills an outcome, which
@@ -16,7 +16,7 @@ type outcome struct {
 	// The settings that the run revises, so that it is held only to the steps that it got to.
 	Time    record.Duration
 	Nemesis []string
-	Expect  []expect.Expectation
+	Expect  []nemesis.StepExpectation
 }
 
 // newOutcome returns the outcome with which the planned run t begins.

@@ -10,7 +10,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -143,7 +142,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		r.outcome.StartUp = record.Duration(late)
 		r.outcome.Time += r.outcome.StartUp
 		s = delayed(s, late)
-		r.outcome.Expect = expect.Of(s)
+		r.outcome.Expect = s.Expectations()
 	}
 	for _, step := range s {
 		r.injector.Add(step)

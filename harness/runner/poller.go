@@ -11,17 +11,17 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
+	"senkei/harness/record/recovery"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
 
 const (
-	// The checks tell Senkei's own stalls by these two times; see [expect.Stalls].
-	pollEvery   = expect.PollPause
-	pollTimeout = expect.PollTimeout
+	// The checks tell Senkei's own stalls by these two times.
+	pollEvery   = polling.Pause
+	pollTimeout = polling.Timeout
 
 	// On virtual time, polls would cost more than a light load does. So while the answers stay the same, the pause
 	// grows to these limits.
@@ -55,17 +55,17 @@ type poller struct {
 	prober     cluster.Prober
 
 	terms       syntheticTerms
-	tracker     record.LeaderTracker
+	tracker     polling.LeaderTracker
 	polling     bool
 	next        time.Duration
-	pause       time.Duration        // between the latest poll and the next
-	previous    []expect.Observation // the answers of the poll before
-	answers     []expect.Observation // the current poll's answers; do not read until it completes
-	unready     []string             // supporting nodes that did not serve in the current poll
-	silent      []string             // nodes that did not answer the latest poll
-	stillLeads  bool                 // the latest leader claimed to lead in the latest poll
-	recoveredAt time.Duration        // start of the latest poll in which all nodes followed one leader, or served
-	equalAt     time.Duration        // start of the latest poll in which all logs were equal
+	pause       time.Duration         // between the latest poll and the next
+	previous    []polling.Observation // the answers of the poll before
+	answers     []polling.Observation // the current poll's answers; do not read until it completes
+	unready     []string              // supporting nodes that did not serve in the current poll
+	silent      []string              // nodes that did not answer the latest poll
+	stillLeads  bool                  // the latest leader claimed to lead in the latest poll
+	recoveredAt time.Duration         // start of the latest poll in which all nodes followed one leader, or served
+	equalAt     time.Duration         // start of the latest poll in which all logs were equal
 	began       time.Duration
 
 	replies map[history.NodeID]*pollReplies // an entry for each polled node
@@ -130,7 +130,7 @@ func (p *poller) resetBackoff() {
 }
 
 func (p *poller) poll(ctx context.Context) error {
-	answers := make([]expect.Observation, len(p.nodes))
+	answers := make([]polling.Observation, len(p.nodes))
 	var wg sync.WaitGroup
 	for _, n := range p.supporting {
 		wg.Go(func() { p.replies[n].err = p.prober.Ready(ctx, n) })
@@ -143,7 +143,7 @@ func (p *poller) poll(ctx context.Context) error {
 				status = cluster.Status{Node: n}
 			}
 			p.replies[n].err = err
-			answers[i] = expect.Observation{Silent: err != nil, Status: status}
+			answers[i] = polling.Observation{Silent: err != nil, Status: status}
 		})
 	}
 	wg.Wait()
@@ -171,7 +171,7 @@ func (p *poller) finishPoll(error) error {
 	if err := p.log.add(p.answers); err != nil {
 		return err
 	}
-	p.answers = slices.DeleteFunc(p.answers, func(o expect.Observation) bool { return slices.Contains(p.crashed, o.Node) })
+	p.answers = slices.DeleteFunc(p.answers, func(o polling.Observation) bool { return slices.Contains(p.crashed, o.Node) })
 	p.unready = slices.DeleteFunc(p.unready, func(n string) bool { return slices.Contains(p.crashed, history.NodeID(n)) })
 
 	isNewLeader := p.tracker.Add(p.answers)
@@ -224,7 +224,7 @@ func (p *poller) currentLeader() history.NodeID {
 	return p.latestLeader()
 }
 
-func sameLeadership(a, b expect.Observation) bool {
+func sameLeadership(a, b polling.Observation) bool {
 	return a.Silent == b.Silent && a.Leader == b.Leader && a.Term == b.Term
 }
 
@@ -260,14 +260,14 @@ func (p *poller) storeTerm() uint64 {
 // allFollow reports whether every node answered the latest poll, and named the same leader and term as
 // leaderStatus, the leader's own answer. In a leaderless system, it is enough that every node answered.
 func (p *poller) allFollow(leaderStatus cluster.Status) bool {
-	return leaderStatus.Leads == p.leaders && !slices.ContainsFunc(p.answers, func(o expect.Observation) bool {
+	return leaderStatus.Leads == p.leaders && !slices.ContainsFunc(p.answers, func(o polling.Observation) bool {
 		return o.Silent || o.Leader != leaderStatus.Node || o.Term != leaderStatus.Term && !p.termsMayLag
 	})
 }
 
 // logsEqual reports whether all nodes have identical, fully committed logs.
 func (p *poller) logsEqual() bool {
-	return !slices.ContainsFunc(p.answers, func(o expect.Observation) bool { return !o.SameLog(p.answers[0].Status) })
+	return !slices.ContainsFunc(p.answers, func(o polling.Observation) bool { return !o.SameLog(p.answers[0].Status) })
 }
 
 // hasConverged reports whether the nodes' replicated logs were equal in a poll that began after the given
@@ -300,7 +300,7 @@ func (p *poller) describeNoRecovery() string {
 
 // namesUnknownLeader reports whether all answers to the latest poll name the same leader, and no node has that name.
 func (p *poller) namesUnknownLeader() bool {
-	differs := func(o expect.Observation) bool {
+	differs := func(o polling.Observation) bool {
 		return o.UnknownLeader == "" || o.UnknownLeader != p.previous[0].UnknownLeader
 	}
 	return p.latestLeader() == "" && len(p.previous) > 0 && !slices.ContainsFunc(p.previous, differs)
@@ -382,7 +382,7 @@ type syntheticTerms struct {
 // polling, fill sets Term in each answer that names the majority's leader.
 //
 // It does nothing if any answer already has a term.
-func (t *syntheticTerms) fill(answers []expect.Observation) {
+func (t *syntheticTerms) fill(answers []polling.Observation) {
 	for _, a := range answers {
 		if a.Term != 0 {
 			return
@@ -406,7 +406,7 @@ func (t *syntheticTerms) fill(answers []expect.Observation) {
 
 // majorityLeader returns the leader that most nodes agree on, or "" if there is none. That node must claim to
 // lead, and must be named in more than half of the answers. Answers with no leader do not count.
-func (t *syntheticTerms) majorityLeader(answers []expect.Observation) history.NodeID {
+func (t *syntheticTerms) majorityLeader(answers []polling.Observation) history.NodeID {
 	names, naming := map[history.NodeID]int{}, 0
 	for _, a := range answers {
 		if !a.Silent && a.Leader != "" {

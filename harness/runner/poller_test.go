@@ -6,13 +6,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/record/polling"
 	"senkei/history"
 )
 
 // answer returns the status of a node in a system without terms.
-func answer(n, leader history.NodeID) expect.Observation {
-	return expect.Observation{Silent: leader == "", Status: cluster.Status{Node: n, Leader: leader, Leads: n == leader}}
+func answer(n, leader history.NodeID) polling.Observation {
+	return polling.Observation{Silent: leader == "", Status: cluster.Status{Node: n, Leader: leader, Leads: n == leader}}
 }
 
 func TestSyntheticTermsCountLeaders(t *testing.T) {
@@ -31,7 +31,7 @@ func TestSyntheticTermsCountLeaders(t *testing.T) {
 		{"two are named by as many", [3]history.NodeID{"n1", "n2", ""}, [3]uint64{0, 0, 0}},
 		{"one that led before leads again", [3]history.NodeID{"n1", "n1", "n1"}, [3]uint64{3, 3, 3}},
 	} {
-		answers := []expect.Observation{answer("n1", poll.leaders[0]), answer("n2", poll.leaders[1]), answer("n3", poll.leaders[2])}
+		answers := []polling.Observation{answer("n1", poll.leaders[0]), answer("n2", poll.leaders[1]), answer("n3", poll.leaders[2])}
 		turns.fill(answers)
 		require.Equal(t, poll.want, [3]uint64{answers[0].Term, answers[1].Term, answers[2].Term}, poll.says)
 	}
@@ -40,13 +40,13 @@ func TestSyntheticTermsCountLeaders(t *testing.T) {
 func TestSyntheticTermsIgnoreDeposedLeader(t *testing.T) {
 	deposed := answer("n1", "n2")
 	deposed.Leads = true
-	answers := []expect.Observation{deposed, answer("n2", "n2"), answer("n3", "n2")}
+	answers := []polling.Observation{deposed, answer("n2", "n2"), answer("n3", "n2")}
 	(&syntheticTerms{}).fill(answers)
 	require.Equal(t, [3]uint64{0, 1, 1}, [3]uint64{answers[0].Term, answers[1].Term, answers[2].Term})
 }
 
 func TestRealTermsAreKept(t *testing.T) {
-	answers := []expect.Observation{answer("n1", "n1"), answer("n2", "n1")}
+	answers := []polling.Observation{answer("n1", "n1"), answer("n2", "n1")}
 	answers[0].Term = 7
 	new(syntheticTerms).fill(answers)
 	require.EqualValues(t, 7, answers[0].Term)
@@ -56,7 +56,7 @@ func TestRealTermsAreKept(t *testing.T) {
 func TestAFollowerMayReportAnOldTermIfReplicasAreCompared(t *testing.T) {
 	leader := answer("n1", "n1")
 	leader.Term = 60
-	p := poller{leaders: true, answers: []expect.Observation{leader, answer("n2", "n1")}}
+	p := poller{leaders: true, answers: []polling.Observation{leader, answer("n2", "n1")}}
 	require.False(t, p.allFollow(leader.Status))
 	p.termsMayLag = true
 	require.True(t, p.allFollow(leader.Status))

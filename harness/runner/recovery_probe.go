@@ -8,7 +8,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
+	"senkei/harness/runner/internal/probing"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -31,8 +32,8 @@ const (
 )
 
 // newBaseline returns an empty baseline for a run of t with the workload w.
-func newBaseline(t record.Record, w workloads.Workload) *recovery.Baseline {
-	return recovery.NewBaseline(recovery.Clients{
+func newBaseline(t record.Record, w workloads.Workload) *probing.Baseline {
+	return probing.NewBaseline(probing.Clients{
 		Nodes: t.ClientNodes(), Count: t.Clients, AskLeader: t.AsksLeader, Timeout: time.Duration(t.OpTimeout),
 		Object: w.Object, Lag: t.PromiseFor(w.Property).Lag, OnVirtualTime: t.Traits().SimulatesPrograms(),
 	})
@@ -96,7 +97,7 @@ func (r *run) renewClients(failingSince time.Duration) {
 }
 
 // runProbe runs the probe until the store has met all its demands, or until the deadline.
-func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time.Duration) (err error) {
+func (r *run) runProbe(ctx context.Context, probe *probing.Probe, deadline time.Duration) (err error) {
 	if r.loop.Open() > 0 {
 		r.note(record.SymptomNote, "no write was tried after the faults, because the final reads did not end")
 		return nil
@@ -145,7 +146,7 @@ func (r *run) runProbe(ctx context.Context, probe *recovery.Probe, deadline time
 }
 
 // finishProbe stops the probe, cross-checks its gaps and records them, unless a node is down.
-func (r *run) finishProbe(ctx context.Context, probe *recovery.Probe) error {
+func (r *run) finishProbe(ctx context.Context, probe *probing.Probe) error {
 	stop := func() error {
 		probe.Stop(r.cluster.Now())
 		return r.drive(ctx, phaseProbing, r.cluster.Now()+finalReadsTimeout, func() bool { return r.loop.Open() == 0 })
@@ -168,7 +169,7 @@ func (r *run) finishProbe(ctx context.Context, probe *recovery.Probe) error {
 
 // awaitAnswers waits until each node that has ever answered a poll answers one that began after the time "since".
 // Those that do not by the deadline are recorded as silent.
-func (r *run) awaitAnswers(ctx context.Context, probe *recovery.Probe, since, deadline time.Duration) error {
+func (r *run) awaitAnswers(ctx context.Context, probe *probing.Probe, since, deadline time.Duration) error {
 	r.poller.resetBackoff()
 	deadline = max(deadline, since+max(probeTimeMin, 2*time.Duration(r.test.OpTimeout)))
 	over := func() bool {

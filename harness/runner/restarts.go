@@ -8,7 +8,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/nemesis"
 )

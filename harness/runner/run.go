@@ -20,9 +20,8 @@ import (
 	"senkei/harness/record/rundir"
 	"senkei/harness/record/situation"
 	"senkei/harness/runner/internal/online"
+	"senkei/harness/runner/internal/probing"
 	"senkei/harness/runner/loop"
-	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 	"senkei/internal/base/redact"
 	"senkei/nemesis"
@@ -128,7 +127,7 @@ func newRecord(test record.Test, p Parts) (record.Record, error) {
 		return t, err
 	}
 
-	t.Expect, t.Defined = expect.Of(p.Schedule), p.Schedule.Definitions()
+	t.Expect, t.Defined = p.Schedule.Expectations(), p.Schedule.Definitions()
 	if prefixer, err := cluster.SystemAs[cluster.KeyPrefixer](p.System); err == nil {
 		t.KeyPrefix = prefixer.KeyPrefix()
 	}
@@ -198,7 +197,7 @@ type run struct {
 	programs  *programWatcher
 	runtime   runtimeWatcher
 	successes successes
-	baseline  *recovery.Baseline
+	baseline  *probing.Baseline
 	requests  *rundir.RequestLog
 	inspector *nodeInspector        // nil if the cluster is not an Inspector
 	succeeded map[history.Func]bool // kinds of operation that have succeeded; see replyCounter
@@ -374,7 +373,7 @@ func (r *run) isOverdue(deadline time.Duration) bool {
 // wait only gives the poller a chance to observe equal logs. Judge decides later whether the expectation was
 // met.
 func (r *run) awaitConvergence(ctx context.Context) error {
-	agree := func(e expect.Expectation) bool { return e.Of == nemesis.ExpectLogs }
+	agree := func(e nemesis.StepExpectation) bool { return e.Of == nemesis.ExpectLogs }
 	if !slices.ContainsFunc(r.outcome.Expect, agree) {
 		return nil
 	}

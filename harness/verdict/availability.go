@@ -8,6 +8,7 @@ import (
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -43,7 +44,7 @@ func expectations(kinds nemesis.Table) RunProperty {
 
 		periods := expect.Periods(applied, r.Test.NodeRoles(), time.Duration(r.Test.Time))
 		property := expect.Property{
-			Expected: expected, Observations: record.WithRisingTerms(seen), Periods: periods, Applied: applied,
+			Expected: expected, Observations: polling.WithRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: lastingKinds(r.Test), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
 			Nodes: r.Test.Nodes, Exits: r.exits(applied, seen), Stalls: expect.Stalls(polls),
 		}

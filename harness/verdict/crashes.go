@@ -15,7 +15,7 @@ import (
 	"senkei/harness/internal/stacktrace"
 	"senkei/harness/record"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/internal/base/logline"
 	"senkei/nemesis"

@@ -15,12 +15,12 @@ import (
 	"senkei/harness/record/facts"
 	"senkei/harness/record/nodedata"
 	"senkei/harness/record/nodelog"
+	"senkei/harness/record/polling"
 	"senkei/harness/record/promise"
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
 	"senkei/harness/record/signature"
-	"senkei/harness/verdict/expect"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )
 
@@ -91,7 +91,7 @@ func gapOf(t record.Record, v checker.Verdict) *recovery.Gap {
 	return nil
 }
 
-func answeredPolls(observed []expect.Observation) (polls []facts.Poll) {
+func answeredPolls(observed []polling.Observation) (polls []facts.Poll) {
 	for _, o := range observed {
 		if o.Silent {
 			continue

@@ -9,6 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/expect"
 	"senkei/harness/verdict/internal/timeline"
 	"senkei/history"
@@ -64,7 +65,7 @@ func TestTheTimelineGivesAnEndOnlyToAFaultThatLasted(t *testing.T) {
 func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {
 	const ms = time.Millisecond
 	applied := nemesis.Schedule{{At: 100 * ms, For: 100 * ms, Fault: killFragile}}
-	polls := []expect.Observation{{Asked: 300 * ms, Silent: true}, {Asked: 300 * ms}, {Asked: 400 * ms, Told: 410 * ms}}
+	polls := []polling.Observation{{Asked: 300 * ms, Silent: true}, {Asked: 300 * ms}, {Asked: 400 * ms, Told: 410 * ms}}
 	polls[0].Node, polls[1].Node, polls[2].Node = "n1", "n2", "n1"
 
 	require.Equal(t, []expect.Downtime{{Node: "n1", From: 200 * ms, To: 410 * ms}}, briefStartups(record.Record{}, applied, polls))

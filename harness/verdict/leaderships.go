@@ -9,9 +9,9 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/election"
+	"senkei/harness/record/polling"
 	"senkei/harness/record/promise"
 	"senkei/harness/report"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -21,7 +21,7 @@ import (
 // Polling does not give exact times, so each period has a certain part and an uncertain margin at both ends.
 // Suppose that a node claims to lead in polls 3 to 7. It certainly led from the end of poll 3 to the start of
 // poll 7. It may have led from as early as the start of poll 2 to as late as the end of poll 8.
-func leadershipPeriods(observations []expect.Observation) []report.Leadership {
+func leadershipPeriods(observations []polling.Observation) []report.Leadership {
 	type nodeState struct {
 		asked  time.Duration // start of the previous poll
 		term   uint64        // of the node's latest period
@@ -90,7 +90,7 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 		isReference := t.System == "node" && !t.Described
 		pollsMin := 1
 		if !isReference {
-			seen, pollsMin = record.WithRisingTerms(seen), 2
+			seen, pollsMin = polling.WithRisingTerms(seen), 2
 		}
 
 		polls := electionPolls(t, seen, applied)
@@ -127,7 +127,7 @@ func withSharedTermFirst(all []checker.Verdict) []checker.Verdict {
 }
 
 // electionPolls returns the answers in which no term may have two leaders.
-func electionPolls(t record.Record, seen []expect.Observation, applied nemesis.Schedule) (polls []election.Poll) {
+func electionPolls(t record.Record, seen []polling.Observation, applied nemesis.Schedule) (polls []election.Poll) {
 	// A store that keeps nothing has declared that a crash takes its votes.
 	end := time.Duration(math.MaxInt64)
 	for _, s := range slices.Concat(applied, record.AsPendingKills(t.Deviations)) {

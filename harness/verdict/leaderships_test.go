@@ -15,9 +15,9 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
 	"senkei/harness/report"
 	"senkei/harness/systems/declared/description"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -36,9 +36,9 @@ func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
 		"-100-":  {period(1, 0, 11, 30, 41)},
 		"-1-1":   {period(1, 0, 11, 11, 21), period(1, 20, 31, 31, 31)},
 	} {
-		var seen []expect.Observation
+		var seen []polling.Observation
 		for i, answer := range answers {
-			o := expect.Observation{Asked: time.Duration(10 * i), Told: time.Duration(10*i + 1), Silent: answer == '?'}
+			o := polling.Observation{Asked: time.Duration(10 * i), Told: time.Duration(10*i + 1), Silent: answer == '?'}
 			other := o
 			o.Node, other.Status = "n1", cluster.Status{Node: "n2"}
 			if answer >= '0' && answer <= '9' {
@@ -59,7 +59,7 @@ func judgeTerms(t *testing.T, test record.Record, applied nemesis.Schedule, poll
 		for word := range strings.FieldsSeq(poll) {
 			n, leader := history.NodeID("n"+word[:1]), history.NodeID("n"+word[1:2])
 			status := cluster.Status{Node: n, Leader: leader, Leads: n == leader, Term: uint64(word[2] - '0')}
-			require.NoError(t, json.NewEncoder(&lines).Encode(expect.Observation{Asked: at, Told: at, Status: status}))
+			require.NoError(t, json.NewEncoder(&lines).Encode(polling.Observation{Asked: at, Told: at, Status: status}))
 		}
 	}
 	dir := record.Dir(t.TempDir())

@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 )
 
 func TestAViolationAmongDifferentPeerListsHasAWarningUntilItIsTried(t *testing.T) {

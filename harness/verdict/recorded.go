@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
-	"senkei/harness/verdict/expect"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -26,7 +26,7 @@ type Recorded struct {
 // recordedFiles reads the files that several properties need, each on first use, and caches their contents. The cache
 // has no lock, because properties are built one at a time. A property must not modify the cached values.
 type recordedFiles struct {
-	observations func() ([]expect.Observation, error)
+	observations func() ([]polling.Observation, error)
 	deaths       func() []blame.Death
 	schedules    map[*nemesis.Kind]func() (nemesis.Schedule, error) // keyed by the fault table used for parsing
 }
@@ -42,7 +42,7 @@ func newRecorded(d record.Dir, t record.Record, w workloads.Workload) Recorded {
 }
 
 // observations returns the nodes' answers to the status polls of the run.
-func (r Recorded) observations() ([]expect.Observation, error) {
+func (r Recorded) observations() ([]polling.Observation, error) {
 	if r.cache == nil {
 		return r.Dir.Files().ReadObservations()
 	}
@@ -58,7 +58,7 @@ func (r Recorded) deaths() []blame.Death {
 }
 
 // pollsShowingStalls returns the polls whose gaps show when Senkei itself was stalled. On virtual time it never is.
-func (r Recorded) pollsShowingStalls() ([]expect.Observation, error) {
+func (r Recorded) pollsShowingStalls() ([]polling.Observation, error) {
 	if r.Test.Traits().SimulatesPrograms() {
 		return nil, nil
 	}
@@ -68,7 +68,7 @@ func (r Recorded) pollsShowingStalls() ([]expect.Observation, error) {
 
 // splitLongPolls replaces each poll that waited long for a silent node by several of the usual length. Otherwise a store
 // that hangs would pass for a stall of Senkei, and so excuse itself. Time beyond the poll's timeout remains a gap.
-func splitLongPolls(t record.Record, seen []expect.Observation) (split []expect.Observation) {
+func splitLongPolls(t record.Record, seen []polling.Observation) (split []polling.Observation) {
 	if t.Healed == 0 {
 		return seen
 	}
@@ -81,13 +81,13 @@ func splitLongPolls(t record.Record, seen []expect.Observation) (split []expect.
 		poll := seen[:size]
 		split, seen = append(split, poll...), seen[size:]
 
-		i := slices.IndexFunc(poll, func(o expect.Observation) bool { return o.Silent })
+		i := slices.IndexFunc(poll, func(o polling.Observation) bool { return o.Silent })
 		if i < 0 {
 			continue
 		}
 		o := poll[i]
 		waitedUntil := min(o.Told, o.Asked+t.PollTimeoutAfterHealing(o.Asked-time.Duration(t.Healed)))
-		for o.Asked += expect.PollTimeout; o.Asked < waitedUntil; o.Asked += expect.PollTimeout {
+		for o.Asked += polling.Timeout; o.Asked < waitedUntil; o.Asked += polling.Timeout {
 			split = append(split, o)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
@@ -61,7 +62,7 @@ func TestWaitingForASilentNodeIsNoStall(t *testing.T) {
 		Outcome: record.Outcome{Healed: record.Duration(10 * time.Second)},
 	}
 	longestGap := func(asked, took time.Duration, isSilent bool) (gap time.Duration) {
-		polls := splitLongPolls(test, []expect.Observation{
+		polls := splitLongPolls(test, []polling.Observation{
 			{Asked: asked, Told: asked + took, Silent: isSilent},
 			{Asked: asked, Told: asked + took},
 			{Asked: asked + took},
@@ -74,8 +75,8 @@ func TestWaitingForASilentNodeIsNoStall(t *testing.T) {
 	}
 
 	const late, early = 20 * time.Second, 5 * time.Second
-	require.Equal(t, expect.PollTimeout, longestGap(late, 2*time.Second, true))
-	require.Equal(t, 7*time.Second+expect.PollTimeout, longestGap(late, 9*time.Second, true), "it outlasted its timeout")
+	require.Equal(t, polling.Timeout, longestGap(late, 2*time.Second, true))
+	require.Equal(t, 7*time.Second+polling.Timeout, longestGap(late, 9*time.Second, true), "it outlasted its timeout")
 	require.Equal(t, 2*time.Second, longestGap(early, 2*time.Second, true), "its timeout was short")
 	require.Equal(t, 2*time.Second, longestGap(late, 2*time.Second, false), "the machine may have been slow")
 }

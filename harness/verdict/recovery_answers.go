@@ -19,8 +19,8 @@ import (
 	"senkei/checker/pipeline"
 	"senkei/harness/record"
 	"senkei/harness/record/promise"
+	"senkei/harness/record/recovery"
 	"senkei/harness/verdict/blame"
-	"senkei/harness/verdict/recovery"
 	"senkei/history"
 )
 

@@ -7,6 +7,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record"
+	"senkei/harness/record/polling"
 	"senkei/harness/record/promise"
 	"senkei/harness/report"
 	"senkei/harness/verdict/blame"
@@ -18,7 +19,7 @@ import (
 // This file gathers the evidence of when crashed nodes were back. The history records only when their restart began.
 
 // describeRestarts tells a report when nodes were down, and when they answered again.
-func describeRestarts(t record.Record, content *report.Report, polls []expect.Observation) {
+func describeRestarts(t record.Record, content *report.Report, polls []polling.Observation) {
 	for _, o := range answeredPolls(polls) {
 		content.AnsweredPolls = append(content.AnsweredPolls, report.NodePeriod{Node: o.Node, From: o.Asked, To: o.Told})
 	}
@@ -34,7 +35,7 @@ func describeRestarts(t record.Record, content *report.Report, polls []expect.Ob
 
 // exits returns those of the run's downtimes in which a node had exited. The others are slow restarts, which are the store's
 // own doing. Each begins at the earliest time at which the node may have exited.
-func (r Recorded) exits(applied nemesis.Schedule, polls []expect.Observation) (exits []blame.Exit) {
+func (r Recorded) exits(applied nemesis.Schedule, polls []polling.Observation) (exits []blame.Exit) {
 	t, deaths := r.Test, r.deaths()
 
 	// A correct node may exit when it finds the damage of a fault that it need not survive.
@@ -61,7 +62,7 @@ func (r Recorded) exits(applied nemesis.Schedule, polls []expect.Observation) (e
 }
 
 // lastAnswer returns the start of the last poll before the given time that node n answered, or 0.
-func lastAnswer(polls []expect.Observation, n history.NodeID, before time.Duration) time.Duration {
+func lastAnswer(polls []polling.Observation, n history.NodeID, before time.Duration) time.Duration {
 	for _, o := range slices.Backward(polls) {
 		if o.Node == n && !o.Silent && o.Asked < before {
 			return o.Asked
@@ -72,7 +73,7 @@ func lastAnswer(polls []expect.Observation, n history.NodeID, before time.Durati
 
 // briefStartups returns the times from the restart of a crashed node until it answered a poll, if it missed one first.
 // It covers the startups that may be too brief for the runner's inspector, which records the others.
-func briefStartups(t record.Record, applied nemesis.Schedule, polls []expect.Observation) (all []expect.Downtime) {
+func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Observation) (all []expect.Downtime) {
 	since := func(at time.Duration) int {
 		return sort.Search(len(polls), func(i int) bool { return polls[i].Asked >= at })
 	}
@@ -92,7 +93,7 @@ func briefStartups(t record.Record, applied nemesis.Schedule, polls []expect.Obs
 }
 
 // endOfSilence returns when node n first answered one of the polls. ok is false if it answered its first, or none.
-func endOfSilence(polls []expect.Observation, n history.NodeID) (_ time.Duration, ok bool) {
+func endOfSilence(polls []polling.Observation, n history.NodeID) (_ time.Duration, ok bool) {
 	wasSilent := false
 	for _, o := range polls {
 		if o.Node != n {

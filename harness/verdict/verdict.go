@@ -12,7 +12,7 @@ import (
 	"senkei/checker/violation"
 	"senkei/harness/record"
 	"senkei/harness/record/promise"
-	"senkei/harness/verdict/recovery"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -9,8 +9,8 @@ import (
 	"io/fs"
 	"os"
 
+	"senkei/harness/record/polling"
 	"senkei/harness/report"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/output"
@@ -69,8 +69,8 @@ func (d Dir) ReadSchedule(kinds nemesis.Table) (nemesis.Schedule, error) {
 }
 
 // ReadObservations returns the run's poll results, or nil if none were recorded.
-func (d Dir) ReadObservations() ([]expect.Observation, error) {
-	return Optional(ReadFile(d.Observations(), expect.Decode))
+func (d Dir) ReadObservations() ([]polling.Observation, error) {
+	return Optional(ReadFile(d.Observations(), polling.Decode))
 }
 
 // ReadTrace returns the message trace of a simulated run, or nil if the run has none.

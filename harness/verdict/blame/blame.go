@@ -86,7 +86,7 @@ var excuses = []struct {
 	// The nodes that might have accepted a write got none in the second half of the time: the rate was low, their clients
 	// still waited for earlier answers, or they asked only for locks that may have been held.
 	{Majority, Run.scarceWrites},
-	// Fewer than [FailuresMin] writes were tried.
+	// Fewer than [recovery.FailuresMin] writes were tried.
 	{AnyWrite, Run.fewAttempts},
 
 	// A node was down in the end, and the store may need it. A store that promises to serve with a majority needs no
@@ -107,10 +107,6 @@ var excuses = []struct {
 	// The machine ended a node that is down.
 	{AnyOperation | Restart, Run.machineOfDownNodes},
 }
-
-// FailuresMin is how often a start or a request must fail after the faults before the store is blamed. Time alone is not
-// enough, because the whole machine may have been suspended.
-const FailuresMin = 3
 
 // Failure is a demand that the store has missed.
 type Failure struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -104,7 +105,7 @@ func TestTheOwnExitsOfSeveralNodesExcuseOnlyALaterFault(t *testing.T) {
 
 func TestANodeThatIsDownExcusesNoPromisedMajority(t *testing.T) {
 	for _, demand := range []Demand{AnyOperation, AnyWrite} {
-		r, f := Run{Down: []history.NodeID{"n3"}, IsHealed: true}, Failure{Demand: demand, Attempts: FailuresMin}
+		r, f := Run{Down: []history.NodeID{"n3"}, IsHealed: true}, Failure{Demand: demand, Attempts: recovery.FailuresMin}
 		assert.NotEmpty(t, r.Excuse(f))
 
 		r.NeedsNoDownNode = true

@@ -7,6 +7,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 
@@ -25,7 +26,7 @@ func (r Run) unclearAnswer(f Failure) string {
 }
 
 func (Run) fewAttempts(f Failure) string {
-	if f.Attempts >= FailuresMin {
+	if f.Attempts >= recovery.FailuresMin {
 		return ""
 	}
 	return "These are too few to blame the store"

@@ -10,6 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -35,7 +36,7 @@ type Availability struct {
 	// Observations holds the nodes' answers to Senkei's periodic status polls. This check uses only the times
 	// of the polls. An unusually long gap between two polls shows that Senkei itself was stalled, and the store
 	// is not blamed for that time.
-	Observations []Observation
+	Observations []polling.Observation
 	// Set Voters to true if the store needs a majority of its nodes for every write, as Raft does. It is then a
 	// violation to acknowledge a write while no majority can form.
 	Voters bool

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 )
@@ -26,7 +27,7 @@ const (
 // may advance.
 //
 // The start of the window is ignored, for the length of gracePeriod.
-func (e Expectation) checkCommits(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkCommits(seen runData, window history.Span) checker.Verdict {
 	from, to := window.Start+gracePeriod, window.End
 	if e.Is == "none" {
 		from = seen.afterGrace(window.Start)
@@ -69,7 +70,7 @@ func (e Expectation) checkCommits(seen runData, window history.Span) checker.Ver
 
 // findCommitAdvance looks through the replies to status polls for a node whose commit index rose. It returns
 // the first reply that shows such a rise, or false if there is none.
-func findCommitAdvance(answers []Observation) (Observation, bool) {
+func findCommitAdvance(answers []polling.Observation) (polling.Observation, bool) {
 	commits := map[history.NodeID]uint64{}
 	for _, o := range answers {
 		if held, known := commits[o.Node]; known && o.Commit > held {
@@ -77,10 +78,10 @@ func findCommitAdvance(answers []Observation) (Observation, bool) {
 		}
 		commits[o.Node] = max(commits[o.Node], o.Commit)
 	}
-	return Observation{}, false
+	return polling.Observation{}, false
 }
 
 // reportsLogs reports whether any of the replies to status polls includes a commit index or a last log index.
-func reportsLogs(answers []Observation) bool {
-	return slices.ContainsFunc(answers, func(o Observation) bool { return o.Commit > 0 || o.Last > 0 })
+func reportsLogs(answers []polling.Observation) bool {
+	return slices.ContainsFunc(answers, func(o polling.Observation) bool { return o.Commit > 0 || o.Last > 0 })
 }

@@ -13,7 +13,7 @@ import (
 // the schedule, so it may well fail under other faults.
 
 // checkWindow checks e in one window. A violation becomes Unknown if a deviation may be its cause.
-func (e Expectation) checkWindow(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkWindow(seen runData, window history.Span) checker.Verdict {
 	check, known := checks[e.Of]
 	if !known {
 		return unknown("this version of Senkei does not know this expectation")
@@ -47,12 +47,12 @@ func (e Expectation) checkWindow(seen runData, window history.Span) checker.Verd
 }
 
 // holdsThroughout reports whether e must hold in every part of its window, and not only once.
-func (e Expectation) holdsThroughout() bool {
+func (e expectation) holdsThroughout() bool {
 	return e.needsOutage() || e.Is == "true" || e.Is == "one"
 }
 
 // findDeviation returns a deviation that may explain why e was not met in the window.
-func (e Expectation) findDeviation(seen runData, window history.Span) (_ nemesis.Deviation, found bool) {
+func (e expectation) findDeviation(seen runData, window history.Span) (_ nemesis.Deviation, found bool) {
 	for _, d := range seen.deviations {
 		if e.mayBeUpsetBy(d, seen, window) {
 			return d, true
@@ -73,7 +73,7 @@ var deviationVerbs = map[nemesis.DeviationCause]string{
 }
 
 // mayBeUpsetBy reports whether a correct store may fail e in the window because of d.
-func (e Expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window history.Span) bool {
+func (e expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window history.Span) bool {
 	switch {
 	case d.From >= window.End:
 		// Logs may become equal at any time until the run ends, unless a fault is left.
@@ -94,7 +94,7 @@ func (e Expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window hist
 }
 
 // needsOutage reports whether e expects the faults to stop the store.
-func (e Expectation) needsOutage() bool { return e.Is == "none" || e.Is == "false" }
+func (e expectation) needsOutage() bool { return e.Is == "none" || e.Is == "false" }
 
 // isLostDuring reports whether the confirmed faults alone left no majority throughout the window.
 func (r runData) isLostDuring(window history.Span) bool {

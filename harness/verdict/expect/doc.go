@@ -1,5 +1,5 @@
 // Package expect checks a run for properties other than consistency. It works from the history, the applied faults and
-// the nodes' status reports (see [Observation]), and reads no clock.
+// the nodes' status reports (see [polling.Observation]), and reads no clock.
 //
 // It has these checks:
 //

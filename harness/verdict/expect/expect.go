@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 	"senkei/nemesis"
@@ -27,44 +28,17 @@ const Name = "expectations"
 // of its step's fault, as in "leader: new (kill)".
 const missed checker.Kind = "missed-expectation"
 
-// Expectation is one condition that a step of the schedule requires of the run.
-//
-// Expectations are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
-type Expectation struct {
-	// Step is the step's number, from 1. It is also the ID of the step's fault in the history.
-	Step int `json:"step"`
-	nemesis.Expectation
-	// The Fault field is true if the step injects a fault. The expectation then applies while that fault is
-	// in force.
-	Fault bool          `json:"fault,omitempty"`
-	At    time.Duration `json:"at"`  // start of a step without a fault, in nanoseconds since the run began
-	For   time.Duration `json:"for"` // duration of the step, in nanoseconds
-}
-
-// Of returns all the expectations in a fault schedule. A user can attach expectations to any step of the
-// schedule. For example, a step that kills the leader may expect that a new leader is elected.
-func Of(s nemesis.Schedule) []Expectation {
-	var all []Expectation
-	for i, step := range s {
-		for _, e := range step.Expect {
-			// Only Senkei writes scenes, and a saved one comes back from YAML without the mark.
-			e.Promised = e.Promised || step.Scene != ""
-			all = append(all, Expectation{
-				Step: i + 1, Expectation: e, Fault: step.Fault != nil, At: step.At, For: step.For,
-			})
-		}
-	}
-	return all
-}
+// expectation adds the checks to a condition of the schedule.
+type expectation struct{ nemesis.StepExpectation }
 
 // Property checks that a run met all its expectations, using the history and the nodes' status
 // reports.
 type Property struct {
-	Expected     []Expectation
-	Observations []Observation    // in time order
-	Roles        cluster.Roles    // nil if all nodes have the same role
-	Periods      []Period         // derived from Applied; see Periods
-	Applied      nemesis.Schedule // the faults as they were actually applied
+	Expected     []nemesis.StepExpectation
+	Observations []polling.Observation // in time order
+	Roles        cluster.Roles         // nil if all nodes have the same role
+	Periods      []Period              // derived from Applied; see Periods
+	Applied      nemesis.Schedule      // the faults as they were actually applied
 	// Lasting lists the kinds of fault whose targets never came back. Nothing is expected of those nodes.
 	Lasting []string
 	// Partial holds the times of the faults that are only a part of a failed injection. Nothing is expected of them.
@@ -100,25 +74,25 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 
 	var parts []checker.Verdict
 	for _, e := range p.Expected {
-		parts = append(parts, e.check(seen)...)
+		parts = append(parts, expectation{e}.check(seen)...)
 	}
 	return checker.Merge(Name, parts...)
 }
 
 // checks maps each subject of an expectation, such as "leader", to the function that checks it within one window (see
-// Expectation.windows). To add an expectation, add its keyword to package nemesis and its function here.
-var checks = map[nemesis.Observable]func(Expectation, runData, history.Span) checker.Verdict{
-	nemesis.ExpectLogs:      Expectation.checkLogs,
-	nemesis.ExpectCommits:   Expectation.checkCommits,
-	nemesis.ExpectLeader:    Expectation.checkLeader,
-	nemesis.ExpectAvailable: Expectation.checkAvailable,
-	nemesis.ExpectRecovery:  Expectation.checkRecovery,
+// expectation.windows). To add an expectation, add its keyword to package nemesis and its function here.
+var checks = map[nemesis.Observable]func(expectation, runData, history.Span) checker.Verdict{
+	nemesis.ExpectLogs:      expectation.checkLogs,
+	nemesis.ExpectCommits:   expectation.checkCommits,
+	nemesis.ExpectLeader:    expectation.checkLeader,
+	nemesis.ExpectAvailable: expectation.checkAvailable,
+	nemesis.ExpectRecovery:  expectation.checkRecovery,
 }
 
-// check checks the expectation in each interval in which it applies (see Expectation.windows), and returns
+// check checks the expectation in each interval in which it applies (see expectation.windows), and returns
 // one verdict per interval. If the step's fault was never in force, there are no such intervals, and the
 // result is a single Unknown verdict.
-func (e Expectation) check(seen runData) []checker.Verdict {
+func (e expectation) check(seen runData) []checker.Verdict {
 	var verdicts []checker.Verdict
 	for _, window := range e.windows(seen) {
 		v := e.checkWindow(seen, window)
@@ -142,7 +116,7 @@ func (e Expectation) check(seen runData) []checker.Verdict {
 // An expectation is attached to one step of the fault schedule. If that step injects a fault, there is one
 // interval for each time that the fault was certainly in force. Otherwise there is a single interval, with the
 // start time and duration that the user wrote in the step.
-func (e Expectation) windows(seen runData) []history.Span {
+func (e expectation) windows(seen runData) []history.Span {
 	if !e.Fault {
 		return []history.Span{{Start: e.At, End: e.At + e.For, Text: "no fault"}}
 	}
@@ -182,7 +156,7 @@ func verdict(s checker.Status, format string, args ...any) checker.Verdict {
 // runData holds the records of a run that expectations are checked against: its status polls, operations and
 // faults.
 type runData struct {
-	observations []Observation
+	observations []polling.Observation
 	keys         iter.Seq2[string, []history.Op]
 	faults       []history.Span
 	periods      []Period
@@ -204,7 +178,7 @@ func (r runData) withoutCrashedNodes() runData {
 		}
 	}
 
-	hasCrashed := func(o Observation) bool { return slices.Contains(crashed, o.Node) }
+	hasCrashed := func(o polling.Observation) bool { return slices.Contains(crashed, o.Node) }
 	r.observations = slices.DeleteFunc(slices.Clone(r.observations), hasCrashed)
 	return r
 }
@@ -224,8 +198,8 @@ func (r runData) injectionStart(window history.Span) (time.Duration, history.Nod
 }
 
 // answersBetween returns the answers to the status polls that both began and ended in [from, to].
-func (r runData) answersBetween(from, to time.Duration) []Observation {
-	var inside []Observation
+func (r runData) answersBetween(from, to time.Duration) []polling.Observation {
+	var inside []polling.Observation
 	for _, o := range r.observations {
 		if o.Asked >= from && o.Told <= to && !o.Silent {
 			inside = append(inside, o)
@@ -236,17 +210,17 @@ func (r runData) answersBetween(from, to time.Duration) []Observation {
 
 // firstLeaderAbove returns the first answer in which a node claims to be the leader of a term higher than
 // "above".
-func firstLeaderAbove(answers []Observation, above uint64) (Observation, bool) {
-	i := slices.IndexFunc(answers, func(o Observation) bool { return o.Leads && o.Term > above })
+func firstLeaderAbove(answers []polling.Observation, above uint64) (polling.Observation, bool) {
+	i := slices.IndexFunc(answers, func(o polling.Observation) bool { return o.Leads && o.Term > above })
 	if i < 0 {
-		return Observation{}, false
+		return polling.Observation{}, false
 	}
 	return answers[i], true
 }
 
 // latestLeader returns the answer in which a node claims to be the leader of the highest term. If there are
 // several, it returns the last.
-func latestLeader(answers []Observation) (newest Observation, found bool) {
+func latestLeader(answers []polling.Observation) (newest polling.Observation, found bool) {
 	for _, o := range answers {
 		if o.Leads && o.Term >= newest.Term {
 			newest, found = o, true

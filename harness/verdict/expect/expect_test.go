@@ -1,8 +1,6 @@
 package expect
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +11,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
 	"senkei/history"
 	"senkei/internal/dev/golden"
 	"senkei/nemesis"
@@ -21,7 +20,7 @@ import (
 // scene is a recorded run of three nodes, polled every half second. The fault, step 1, is in force from 4
 // s to 10 s.
 type scene struct {
-	observations []Observation
+	observations []polling.Observation
 	history      history.History
 	periods      []Period
 	applied      nemesis.Schedule
@@ -47,7 +46,7 @@ func newScene(says statusFunc, ops ...history.Op) scene {
 		for _, n := range []history.NodeID{"n1", "n2", "n3"} {
 			status := says(n, at)
 			status.Node = n
-			s.observations = append(s.observations, Observation{
+			s.observations = append(s.observations, polling.Observation{
 				Asked: asked, Told: asked + time.Millisecond, Status: status, Silent: status.Last == 0,
 			})
 		}
@@ -64,7 +63,7 @@ func (s scene) judge(what string) checker.Verdict {
 		step.Fault = nemesis.Kill{}
 	}
 	return scan(Property{
-		Expected: Of(nemesis.Schedule{step}), Observations: s.observations, Periods: s.periods, Applied: s.applied,
+		Expected: nemesis.Schedule{step}.Expectations(), Observations: s.observations, Periods: s.periods, Applied: s.applied,
 		Stalls: Stalls(s.observations),
 	}, s.history)
 }
@@ -261,23 +260,6 @@ func TestAMissedExpectationHasOneSubjectForAllNodes(t *testing.T) {
 	}
 }
 
-func TestDecodeToleratesTruncatedLine(t *testing.T) {
-	s := newScene(growing)
-	var file bytes.Buffer
-	for _, o := range s.observations {
-		require.NoError(t, json.NewEncoder(&file).Encode(o))
-	}
-	text := file.String()
-	all, err := Decode(strings.NewReader(text))
-	require.NoError(t, err)
-	require.Equal(t, s.observations, all)
-	all, err = Decode(strings.NewReader(text[:len(text)-9]))
-	require.NoError(t, err)
-	require.Equal(t, s.observations[:len(s.observations)-1], all)
-	_, err = Decode(strings.NewReader("{\n" + text))
-	golden.Says(t, err)
-}
-
 func scan(s checker.Scanner, h history.History) checker.Verdict { return s.Scan(h.ByKey(), h.Faults) }
 
 func TestEqualLogsAreNotExpectedOfANodeThatNeverCameBack(t *testing.T) {
@@ -290,7 +272,7 @@ func TestEqualLogsAreNotExpectedOfANodeThatNeverCameBack(t *testing.T) {
 	})
 	logs := nemesis.Step{At: 5 * time.Second, For: 4 * time.Second, Expect: nemesis.Expectations{{Of: nemesis.ExpectLogs, Is: "equal"}}}
 	p := Property{
-		Expected: Of(nemesis.Schedule{logs}), Observations: s.observations,
+		Expected: nemesis.Schedule{logs}.Expectations(), Observations: s.observations,
 		Applied: nemesis.Schedule{{At: 4 * time.Second, Fault: nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}}},
 	}
 	require.Equal(t, checker.Invalid, p.Scan(s.history.ByKey(), nil).Status)

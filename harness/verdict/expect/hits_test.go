@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
 	"senkei/history"
 	"senkei/nemesis"
 )
 
 func TestSilentNodesAreNotBlamedOnAShortStep(t *testing.T) {
-	seen := runData{observations: []Observation{{Asked: 3 * time.Second, Told: 4 * time.Second, Silent: true}}}
+	seen := runData{observations: []polling.Observation{{Asked: 3 * time.Second, Told: 4 * time.Second, Silent: true}}}
 	require.Contains(t, seen.tooFewAnswers(2*time.Second, 9*time.Second).Reason, "leave at least one node running")
 	require.Contains(t, seen.tooFewAnswers(2*time.Second, 3*time.Second).Reason, "make the step longer")
 }

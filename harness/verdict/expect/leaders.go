@@ -1,11 +1,13 @@
 package expect
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"senkei/checker"
 	"senkei/harness/record/election"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 )
@@ -13,11 +15,11 @@ import (
 // A step of a fault schedule can expect a new leader ("new"), no leader ("none") or exactly one leader
 // ("one"). This file checks that expectation. It uses two terms:
 //   - A window is the interval to check, usually the time while the step's fault is in force. See
-//     Expectation.windows.
+//     expectation.windows.
 //   - The grace period is the start of a window, when the nodes may still be reacting. See gracePeriod.
 
 // checkLeader checks an expectation about leadership within the window.
-func (e Expectation) checkLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkLeader(seen runData, window history.Span) checker.Verdict {
 	switch e.Is {
 	case "new":
 		return e.checkNewLeader(seen, window)
@@ -35,7 +37,7 @@ const electionMin = 100 * time.Millisecond
 
 // checkNewLeader checks that the node that led before the fault is replaced by another node, which leads in a
 // higher term.
-func (e Expectation) checkNewLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkNewLeader(seen runData, window history.Span) checker.Verdict {
 	begun, led := seen.injectionStart(window)
 	before, found := latestLeader(seen.answersBetween(0, begun+electionMin))
 	if !found {
@@ -45,15 +47,15 @@ func (e Expectation) checkNewLeader(seen runData, window history.Span) checker.V
 	switch {
 	case elected && next.Node == before.Node:
 		return violated("a new leader in place of %s was expected; %s led again%s at %s",
-			before.Node, next.Node, next.inTerm(), formatTime(next.Told))
+			before.Node, next.Node, inTerm(next), formatTime(next.Told))
 	case elected:
 		return met("%s led%s; %s led%s after %s",
-			before.Node, before.inTerm(), next.Node, next.inTerm(), formatDelay(next.Told-begun))
+			before.Node, inTerm(before), next.Node, inTerm(next), formatDelay(next.Told-begun))
 	case !seen.observedUntil(window.End):
 		return unknown("the run ended before %s", formatTime(window.End))
 	case led != "" && led != before.Node:
 		return unknown("%s had taken the lead from %s%s just before the fault began",
-			before.Node, led, before.inTerm())
+			before.Node, led, inTerm(before))
 	default:
 		return seen.unlessExcused(missedStep(blame.Election, window.Start, window.End), violated(
 			"a new leader after %s was expected between %s and %s; none was seen",
@@ -62,14 +64,14 @@ func (e Expectation) checkNewLeader(seen runData, window history.Span) checker.V
 }
 
 // checkNoLeader checks that no node claims leadership after the grace period.
-func (e Expectation) checkNoLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkNoLeader(seen runData, window history.Span) checker.Verdict {
 	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
 		return seen.tooFewAnswers(from, window.End)
 	}
 	if o, found := firstLeaderAbove(answers, 0); found {
-		return violated("no leader was expected; %s led%s at %s", o.Node, o.inTerm(), formatTime(o.Told))
+		return violated("no leader was expected; %s led%s at %s", o.Node, inTerm(o), formatTime(o.Told))
 	}
 	return met("no node led from %s to %s", formatTime(from), formatTime(window.End))
 }
@@ -78,7 +80,7 @@ func (e Expectation) checkNoLeader(seen runData, window history.Span) checker.Ve
 // leaders, and the cluster may not be leaderless for longer than gracePeriod at a time.
 //
 // The first gracePeriod of the window is not checked, because the nodes may still be reacting to the fault.
-func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkOneLeader(seen runData, window history.Span) checker.Verdict {
 	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
@@ -93,10 +95,12 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 	}
 	polls = slices.DeleteFunc(election.WithoutLaggingTerms(polls), func(o election.Poll) bool { return o.Asked < from })
 	if shared, found := election.FindSharedTerm(polls, 1); found {
-		isSecond := func(o Observation) bool { return o.Node == shared.Second.Node && o.Asked == shared.Second.Asked }
+		isSecond := func(o polling.Observation) bool {
+			return o.Node == shared.Second.Node && o.Asked == shared.Second.Asked
+		}
 		second := answers[slices.IndexFunc(answers, isSecond)]
 		return violated("one leader was expected; %s and %s both led%s, at %s",
-			shared.First.Node, second.Node, second.inTerm(), formatTime(second.Told))
+			shared.First.Node, second.Node, inTerm(second), formatTime(second.Told))
 	}
 
 	// No gap is known to have lasted beyond the last poll.
@@ -126,14 +130,14 @@ func (e Expectation) checkOneLeader(seen runData, window history.Span) checker.V
 		return seen.unlessExcused(missedStep(blame.Election, from, end), leaderless(gaps[0]))
 	}
 	newest, _ := latestLeader(answers)
-	return met("%s led%s, and no two nodes led in one term", newest.Node, newest.inTerm())
+	return met("%s led%s, and no two nodes led in one term", newest.Node, inTerm(newest))
 }
 
 // tooFewAnswers returns an Unknown verdict for an interval in which the nodes answered too few status polls.
 // The verdict tells the user how to fix the fault schedule.
 func (r runData) tooFewAnswers(from, to time.Duration) checker.Verdict {
 	answers := len(r.answersBetween(from, to))
-	polled := slices.ContainsFunc(r.observations, func(o Observation) bool {
+	polled := slices.ContainsFunc(r.observations, func(o polling.Observation) bool {
 		return o.Asked >= from && o.Told <= to
 	})
 	if polled && answers == 0 {
@@ -142,4 +146,12 @@ func (r runData) tooFewAnswers(from, to time.Duration) checker.Verdict {
 	}
 	return unknown("the nodes answered only %d times between %s and %s, too few to check: make the step longer",
 		answers, formatTime(from), formatTime(to))
+}
+
+// inTerm returns a phrase such as " in term 3", or "" if the node of o reported no term.
+func inTerm(o polling.Observation) string {
+	if o.StoreTerm() == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" in term %d", o.Term)
 }

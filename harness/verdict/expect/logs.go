@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/polling"
 	"senkei/history"
 )
 
@@ -17,7 +18,7 @@ import (
 //   - During that interval, nodes at the same applied index have the same state.
 //   - In some status poll, all nodes report the same log, commit index and state. That poll may come at any time
 //     from the start of the interval to the end of the run.
-func (e Expectation) checkLogs(seen runData, span history.Span) checker.Verdict {
+func (e expectation) checkLogs(seen runData, span history.Span) checker.Verdict {
 	seen = seen.withoutCrashedNodes()
 	answers := seen.answersBetween(span.Start, span.End)
 	if len(answers) < answersMin || !reportsLogs(answers) {
@@ -38,7 +39,7 @@ func (e Expectation) checkLogs(seen runData, span history.Span) checker.Verdict 
 		return violated("every log was expected to grow between %s and %s; %s",
 			formatTime(span.Start), formatTime(span.End), text)
 	}
-	if !slices.ContainsFunc(answers, func(o Observation) bool { return o.Last > 0 && o.State != "" }) {
+	if !slices.ContainsFunc(answers, func(o polling.Observation) bool { return o.Last > 0 && o.State != "" }) {
 		return unknown("the nodes do not report their last log index and their state")
 	}
 	moment, index, found := findAgreement(seen.observations, span.Start, len(nodes))
@@ -53,8 +54,8 @@ func (e Expectation) checkLogs(seen runData, span history.Span) checker.Verdict 
 // findContradiction looks through the nodes' replies to status polls for a sign that replicas have diverged: two
 // replies with the same applied index but different states. It describes the first such pair, or returns "" if
 // there is none.
-func findContradiction(answers []Observation) string {
-	first := map[uint64]Observation{}
+func findContradiction(answers []polling.Observation) string {
+	first := map[uint64]polling.Observation{}
 	for _, o := range answers {
 		if o.State == "" {
 			continue // the node does not report its state
@@ -74,7 +75,7 @@ func findContradiction(answers []Observation) string {
 // minCommitGrowth measures how much each node's commit index grew over a series of replies to status polls,
 // and returns the smallest growth. If a node never replied, or its commit index did not grow, it returns 0
 // and a description of the problem.
-func minCommitGrowth(nodes []history.NodeID, answers []Observation) (least uint64, text string) {
+func minCommitGrowth(nodes []history.NodeID, answers []polling.Observation) (least uint64, text string) {
 	least = ^uint64(0)
 	for _, n := range nodes {
 		var low, high uint64
@@ -102,10 +103,10 @@ func minCommitGrowth(nodes []history.NodeID, answers []Observation) (least uint6
 // findAgreement finds the first poll in which all nodes reported the same log. It ignores polls that began before the
 // given time.
 func findAgreement(
-	observations []Observation, from time.Duration, nodes int,
+	observations []polling.Observation, from time.Duration, nodes int,
 ) (told time.Duration, index uint64, found bool) {
 	equal := 0 // answers in the current poll that match the poll's first answer
-	var first *Observation
+	var first *polling.Observation
 	for _, o := range observations {
 		if o.Asked < from {
 			continue
@@ -124,7 +125,7 @@ func findAgreement(
 }
 
 // nodesOf returns the nodes that the first status poll queried, in the order in which they were recorded.
-func nodesOf(observations []Observation) []history.NodeID {
+func nodesOf(observations []polling.Observation) []history.NodeID {
 	var nodes []history.NodeID
 	for _, o := range observations {
 		if o.Asked != observations[0].Asked {
@@ -136,7 +137,7 @@ func nodesOf(observations []Observation) []history.NodeID {
 }
 
 // lastAnswers describes each node's answer to the last poll.
-func lastAnswers(nodes []history.NodeID, observations []Observation) string {
+func lastAnswers(nodes []history.NodeID, observations []polling.Observation) string {
 	var texts []string
 	for _, o := range observations[max(len(observations)-len(nodes), 0):] {
 		text := fmt.Sprintf("%s had index %d, commit index %d and state %s", o.Node, o.Last, o.Commit, o.State)

@@ -19,7 +19,7 @@ import (
 //
 // window is the period in which the entry's fault was in force. If the entry has no fault, it is the period
 // that the entry itself specifies.
-func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
 	// Collect the moments at which the recovery deadline starts to run. The store must resume writes after the
 	// fault is injected, for example by electing a new leader. But we can demand that only if a healthy
 	// majority exists while the fault is in force.
@@ -64,7 +64,7 @@ func (e Expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 
 // checkMissedDeadline returns the verdict on a store that accepted no write within the deadline that began at "from". That
 // is a violation only if the majority was certainly healthy, the clients were still running, and the store has no excuse.
-func (e Expectation) checkMissedDeadline(seen runData, window history.Span, from time.Duration) checker.Verdict {
+func (e expectation) checkMissedDeadline(seen runData, window history.Span, from time.Duration) checker.Verdict {
 	deadline := from + e.Within()
 	switch {
 	case !seen.observedUntil(deadline) || seen.clientsStoppedBefore(deadline):
@@ -166,7 +166,7 @@ func (r runData) clientsStoppedBefore(at time.Duration) bool {
 //
 // If the condition is "true", writes must keep succeeding, at most gracePeriod apart. If it is false, no
 // write may succeed once the nodes have had time to notice the fault.
-func (e Expectation) checkAvailable(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkAvailable(seen runData, window history.Span) checker.Verdict {
 	if e.Is == "false" {
 		from := seen.afterGrace(window.Start)
 		op, served := seen.firstWrite(from, window.End)

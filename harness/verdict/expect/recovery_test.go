@@ -43,7 +43,7 @@ func TestRecoveryIsUnknownIfItCouldNotBeTested(t *testing.T) {
 			At: 4 * s, For: 6 * s, Fault: c.fault, Expect: nemesis.Expectations{{Of: nemesis.ExpectRecovery, Is: "2s"}},
 		}
 		run := newScene(growing, refused...)
-		v := scan(Property{Expected: Of(nemesis.Schedule{step}), Observations: run.observations, Periods: c.periods},
+		v := scan(Property{Expected: nemesis.Schedule{step}.Expectations(), Observations: run.observations, Periods: c.periods},
 			run.history)
 		assert.Equal(t, checker.Unknown, v.Status, "%s: %s", c.name, v.Parts[0].Reason)
 	}
@@ -53,7 +53,7 @@ func TestAShortStepWithoutAWriteDoesNotShowAvailability(t *testing.T) {
 	step := nemesis.Step{At: 4 * time.Second, For: time.Second, Expect: nemesis.Expectations{{Of: nemesis.ExpectAvailable, Is: "true"}}}
 	for outcome, want := range map[history.Outcome]checker.Status{history.OK: checker.Valid, history.Failed: checker.Unknown} {
 		run := newScene(growing, write(5.5, 5.6, outcome), write(9, 9.1, history.OK))
-		v := scan(Property{Expected: Of(nemesis.Schedule{step}), Observations: run.observations}, run.history)
+		v := scan(Property{Expected: nemesis.Schedule{step}.Expectations(), Observations: run.observations}, run.history)
 		assert.Equal(t, want, v.Status, v.Parts[0].Reason)
 	}
 }

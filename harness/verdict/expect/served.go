@@ -10,6 +10,8 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
+	"senkei/harness/record/recovery"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -26,7 +28,7 @@ type Served struct {
 	Within time.Duration
 	// Observations holds the nodes' answers to status polls. A poll that began late shows that Senkei itself
 	// was stalled. Such a stall does not count against the store.
-	Observations []Observation
+	Observations []polling.Observation
 	// The nodes that were restarted and have not served clients since. Each node is mapped to the time of its
 	// restart.
 	Silent map[history.NodeID]time.Duration
@@ -41,9 +43,6 @@ type Served struct {
 	// Lasting lists the kinds of fault whose targets never came back. The history has them end with the main phase.
 	Lasting []string
 }
-
-// NoService is the kind of the verdict that the store never served again.
-const NoService checker.Kind = "no-service"
 
 func (Served) Name() string { return "service after the faults" }
 
@@ -103,7 +102,7 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 			formatTime(t.last), formatDelay(silent), s.Doubt, textfmt.Capitalize(checker.Cause(t.failed)))
 	default:
 		v.Status, v.Summary = checker.Invalid, "the store never recovered, although every fault had ended"
-		v.Kind = NoService
+		v.Kind = recovery.NoService
 		undone := fmt.Sprintf("The last fault ended at %s, and all %d operations after %s failed",
 			formatTime(faultsEnded), t.asked, formatTime(s.Healed))
 		if len(faults) == 0 {

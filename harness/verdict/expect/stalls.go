@@ -4,30 +4,24 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record/polling"
 	"senkei/harness/verdict/blame"
 	"senkei/history"
 )
 
 // This file measures the times in which Senkei itself stood still, as on an overloaded machine or a laptop that slept.
 
-const (
-	// PollTimeout is how long a status poll usually waits for an answer.
-	PollTimeout = 400 * time.Millisecond
-	// PollPause is the usual time from the end of a status poll to the start of the next.
-	PollPause = 100 * time.Millisecond
-
-	// pollIntervalMax is the longest normal interval between two status polls.
-	pollIntervalMax = 600 * time.Millisecond
-)
+// pollIntervalMax is the longest normal interval between two status polls.
+const pollIntervalMax = 600 * time.Millisecond
 
 // Stalls returns the times in which Senkei itself stood still. A stall shows as a status poll that began more than
 // pollIntervalMax after the one before. It lasted from the time at which that poll was due.
-func Stalls(seen []Observation) (stalls []history.Period) {
+func Stalls(seen []polling.Observation) (stalls []history.Period) {
 	for i := 1; i < len(seen); i++ {
 		previous, late := seen[i-1], seen[i].Asked
 		if late-previous.Asked > pollIntervalMax {
-			ended := min(max(previous.Told, previous.Asked), previous.Asked+PollTimeout)
-			stalls = append(stalls, history.Period{From: ended + PollPause, To: late})
+			ended := min(max(previous.Told, previous.Asked), previous.Asked+polling.Timeout)
+			stalls = append(stalls, history.Period{From: ended + polling.Pause, To: late})
 		}
 	}
 	return stalls

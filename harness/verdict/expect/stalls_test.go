@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
+	"senkei/harness/record/polling"
 	"senkei/history"
 )
 
@@ -21,7 +22,7 @@ func withoutOps(ops []history.Op, from, to float64) []history.Op {
 func (s scene) stalled(from, to float64) scene {
 	s.periods = []Period{{0, 16 * time.Second, Healthy}}
 	s.history.Ops = withoutOps(s.history.Ops, from, to)
-	s.observations = slices.DeleteFunc(s.observations, func(o Observation) bool {
+	s.observations = slices.DeleteFunc(s.observations, func(o polling.Observation) bool {
 		return from < o.Asked.Seconds() && o.Asked.Seconds() < to
 	})
 	return s

@@ -44,7 +44,7 @@ var prohibitions = []prohibition{
 	{
 		rule:  "the runner decides no verdict",
 		from:  []string{"harness/runner/", "harness/record/"},
-		never: []string{"harness/verdict"},
+		never: []string{"harness/verdict/"},
 	},
 	{
 		rule:  "a verdict comes from the record alone",

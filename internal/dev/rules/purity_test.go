@@ -35,7 +35,7 @@ var pure = []string{
 	// plan and harness
 	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
 	"harness/systems/reference", "harness/verdict/blame", "harness/record/election", "harness/verdict/expect",
-	"harness/record/replicas", "harness/record/signature",
+	"harness/record/replicas", "harness/record/signature", "harness/record/polling", "harness/record/recovery",
 
 	// run and features
 	"internal/sim", "internal/sim/internal/", "internal/sim/invariants", "internal/sim/rules", "internal/sim/steps",

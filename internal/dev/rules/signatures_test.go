@@ -78,7 +78,7 @@ func constantsOfType(s source, pkg, name string) (values []string) {
 var mayLackKind = map[string]string{
 	"checker/consistency":              "its own type of verdict; sessions.go converts it",
 	"checker/isolation":                "its own type of verdict; property.go converts it",
-	"harness/verdict/expect/expect.go": "Expectation.check adds the kind",
+	"harness/verdict/expect/expect.go": "expectation.check adds the kind",
 	"internal/run/tally":               "verdicts on many runs",
 	"internal/replay/proof":            "verdicts on many runs",
 

@@ -59,7 +59,7 @@ var needsNoEntry = map[string]string{
 	"checker/violation/picture.go":                                         neverValid,
 	"internal/hunt/gaps.go: warnOfUndecidedSwaps":                          neverValid,
 	"internal/sweep/seedsearch/no_service.go: watchService":                neverValid,
-	"harness/verdict/recovery/recovery.go: NodesVerdict":                   neverValid,
+	"harness/record/recovery/recovery.go: NodesVerdict":                   neverValid,
 	"internal/maelstrom/figures.go: checkAvailability":                     neverValid,
 	"internal/maelstrom/figures.go: checkSuccesses":                        neverValid,
 	"internal/maelstrom/stall.go: explainStalls":                           neverValid,

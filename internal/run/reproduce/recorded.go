@@ -12,7 +12,6 @@ import (
 	"senkei/harness"
 	"senkei/harness/record"
 	"senkei/harness/record/rundir"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/textfmt"
@@ -167,9 +166,9 @@ func mainPhaseEnd(t record.Record, ops []history.Op, applied nemesis.Schedule) t
 // renumberExpectations moves expectations from the steps of the planned schedule to those of the applied one, which
 // has a step for each repetition of a fault.
 func renumberExpectations(
-	planned []expect.Expectation, spans []history.Span, applied nemesis.Schedule,
-) []expect.Expectation {
-	var all []expect.Expectation
+	planned []nemesis.StepExpectation, spans []history.Span, applied nemesis.Schedule,
+) []nemesis.StepExpectation {
+	var all []nemesis.StepExpectation
 	for _, e := range planned {
 		if !e.Fault {
 			all = append(all, e)
@@ -178,7 +177,7 @@ func renumberExpectations(
 		for i, step := range applied {
 			isStep := func(s history.Span) bool { return s.ID == e.Step && s.Certain().Start == step.At }
 			if slices.ContainsFunc(spans, isStep) {
-				all = append(all, expect.Expectation{Step: i + 1, Expectation: e.Expectation, Fault: true})
+				all = append(all, nemesis.StepExpectation{Step: i + 1, Expectation: e.Expectation, Fault: true})
 			}
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -29,7 +28,7 @@ func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
 }
 
 // stoppedRun returns a run of a hunt that stopped at a violation after 3 s, long before its planned end.
-func stoppedRun(in history.Input, expected ...expect.Expectation) Recorded {
+func stoppedRun(in history.Input, expected ...nemesis.StepExpectation) Recorded {
 	step := kill(1400*time.Millisecond, "", "n1")
 	step.Begun = time.Second
 	h := history.History{
@@ -50,7 +49,7 @@ func TestReplayKeepsTheRecordedTimes(t *testing.T) {
 
 func TestReplayKeepsTheExpectationsOfItsFaults(t *testing.T) {
 	wanted := nemesis.Expectation{Of: nemesis.ExpectCommits}
-	r := stoppedRun(history.Input{}, expect.Expectation{Step: 4, Fault: true, Expectation: wanted})
+	r := stoppedRun(history.Input{}, nemesis.StepExpectation{Step: 4, Fault: true, Expectation: wanted})
 	_, faults := r.Again(workloads.Register())
 	require.Equal(t, nemesis.Expectations{wanted}, faults[0].Expect)
 }

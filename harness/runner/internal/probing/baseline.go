@@ -1,4 +1,4 @@
-package recovery
+package probing
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"senkei/checker/changes"
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 
@@ -329,10 +330,10 @@ func (b *Baseline) Unread() (keys []string) {
 }
 
 // UnreadGaps describes the unread keys on which a final read has failed. until is when the run stopped trying.
-func (b *Baseline) UnreadGaps(until time.Duration) (gaps Gaps) {
+func (b *Baseline) UnreadGaps(until time.Duration) (gaps recovery.Gaps) {
 	for _, name := range b.Unread() {
 		if key := b.keys[name]; key.failedReads > 0 {
-			gap := newGap(Unreadable, key.lastFailure, key.failedReads, until)
+			gap := newGap(recovery.Unreadable, key.lastFailure, key.failedReads, until)
 			gap.Keys, gap.KeyCount = []string{name}, 1
 			gap.Conclusive = b.clients.Count >= len(b.clients.Nodes) // the final reads ask only the nodes that have a client
 			gaps = gaps.With(gap)

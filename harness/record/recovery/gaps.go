@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"senkei/checker"
-	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
 
@@ -26,7 +24,7 @@ const (
 	Silent checker.Kind = "node-silent"
 )
 
-// WrongAnswer is the kind of the verdict on a [Probe] whose answers break the store's promise.
+// WrongAnswer is the kind of the verdict on a probe whose answers break the store's promise.
 const WrongAnswer checker.Kind = "wrong-answer-after-faults"
 
 // A Gap is something that worked before the faults, and did not work after them.
@@ -34,31 +32,6 @@ type Gap = checker.RecoveryGap
 
 // keysMax bounds Gap.Keys.
 const keysMax = 5
-
-// newGap returns a gap for a demand that failed the given number of times, last with op.
-func newGap(what checker.Kind, op history.Op, failures int, until time.Duration) Gap {
-	g := Gap{Kind: what, Failures: failures, Until: until}
-	switch {
-	case op.Outcome != history.OK:
-		g.Cause = describeCause(op)
-		g.Unclear = op.EndedWith(history.ReplyUnclear) || op.EndedWith(history.NotAsked) || op.EndedWith(history.ClientSilent)
-	case what == MuteWatch:
-		g.Cause = op.Subject() + " succeeded, but without that change"
-	default:
-		g.Cause = op.Claim()
-	}
-	return g
-}
-
-// describeCause is like [checker.Cause], but also names the offset of a poll, or the element of an insertion.
-func describeCause(op history.Op) string {
-	switch op.In.F {
-	case history.Poll, history.Append, history.Add, history.Enqueue, history.Push:
-		return fmt.Sprintf("%s's %s%s%s", op.Who(), op.In, op.On(), strings.TrimPrefix(checker.Cause(op), op.Subject()))
-	default:
-		return checker.Cause(op)
-	}
-}
 
 // Gaps is a list with at most one gap for each Kind and Function.
 type Gaps []Gap

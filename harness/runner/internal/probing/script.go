@@ -1,10 +1,11 @@
-package recovery
+package probing
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -49,7 +50,7 @@ type script struct {
 	// hasLostAnswer is set once an operation has had an unknown outcome.
 	hasLostAnswer bool
 	// gap is set once the probe has given up on the script; see [Probe.Stop].
-	gap *Gap
+	gap *recovery.Gap
 	// crossChecks counts the further failures of the step at which it gave up.
 	crossChecks int
 }
@@ -253,7 +254,7 @@ func (s *script) fail(b *Baseline, op history.Op) {
 
 	// Chance can also fail the last updates of a key, so the history alone does not show that it is full.
 	isOldUpdate := current.stores() && (old != nil || current.form == wideTxn) && s.failures >= len(b.clients.Nodes)
-	if isOldUpdate && old != nil && old.earlyFailedUpdates >= FailuresMin && op.In.F != history.Acquire {
+	if isOldUpdate && old != nil && old.earlyFailedUpdates >= recovery.FailuresMin && op.In.F != history.Acquire {
 		b.limitsKeys = true
 	}
 

@@ -1,4 +1,4 @@
-package recovery
+package probing
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/workloads"
 )
@@ -323,5 +324,5 @@ func (p *Probe) HasServed(n history.NodeID) bool { return p.hasServed[n] }
 
 // IsFailing reports whether some step has failed often enough to count as a gap, once the store's time is up.
 func (p *Probe) IsFailing() bool {
-	return slices.ContainsFunc(p.scripts, func(s *script) bool { return s.isFailing() && s.failures >= FailuresMin })
+	return slices.ContainsFunc(p.scripts, func(s *script) bool { return s.isFailing() && s.failures >= recovery.FailuresMin })
 }

@@ -5,7 +5,7 @@
 //   - Each watch delivers a final change.
 //   - Every node starts, stays up and answers, and the replicas agree.
 //
-// A [Baseline] learns from the run's operations what worked, and a [Probe] demands it again. The run fills in a
+// The runner learns from the run's operations what worked, and its probe demands it again. It fills in a
 // [Record] with whatever is missing, and the verdicts follow from that. Missing evidence makes a run invalid only if a
 // node is dead or hangs, or if no node serves a request. Any other gap makes it unknown.
 package recovery
@@ -18,7 +18,6 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/verdict/blame"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -31,6 +30,8 @@ const (
 	Crashed checker.Kind = "node-crashed"
 	// NoRestart means that a node could not be started again.
 	NoRestart checker.Kind = "no-restart"
+	// NoService means that the store never served again.
+	NoService checker.Kind = "no-service"
 	// ReadOnly means that the store served reads after the faults, but no write.
 	ReadOnly checker.Kind = "read-only"
 )
@@ -105,8 +106,9 @@ type WriteProbe struct {
 	Until   time.Duration `json:"until"`
 }
 
-// FailuresMin is how often a start or a request must fail before that counts.
-const FailuresMin = blame.FailuresMin
+// FailuresMin is how often a start or a request must fail after the faults before the store is blamed. Time alone is not
+// enough, because the whole machine may have been suspended.
+const FailuresMin = 3
 
 // exitRunes limits the quotation of an exit.
 const exitRunes = 400

@@ -1,8 +1,9 @@
-package recovery
+package probing
 
 import (
 	"time"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 
@@ -34,7 +35,7 @@ func (r *reliability) add(a attempt, op history.Op) {
 // IsUnreliable reports whether two thirds of the store's successes have followed a failure.
 func (b *Baseline) IsUnreliable() bool {
 	r := b.reliability
-	return r.afterFailure >= FailuresMin && 3*r.afterFailure >= 2*r.successes
+	return r.afterFailure >= recovery.FailuresMin && 3*r.afterFailure >= 2*r.successes
 }
 
 // intermittence finds out whether a store fails and serves by turns during a probe, as one does that keeps deposing its

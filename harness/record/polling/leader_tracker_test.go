@@ -1,4 +1,4 @@
-package record
+package polling
 
 import (
 	"fmt"
@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/verdict/expect"
+	"senkei/harness/cluster"
 	"senkei/history"
 )
 
 // parsePoll reads the answers of n1, n2 and so on. "2@5" names n2 as the leader of term 5, and "-" is silence.
-func parsePoll(text string) (poll []expect.Observation) {
+func parsePoll(text string) (poll []Observation) {
 	for i, word := range strings.Fields(text) {
 		o := answer(history.NodeID(fmt.Sprint("n", i+1)), "")
 		if word != "-" {
@@ -58,7 +58,7 @@ func TestTermsAreCountedOnOnlyAfterARestart(t *testing.T) {
 		"all nodes restart":       {"1@1 1@1 1@1, - - -, - 2@1 -, 2@1 2@1 2@1, 2@1 2@1 2@1", "n1@1 n2@2"},
 		"the old leader stays up": {"1@2 1@2 1@2, 1@2 2@1 2@1, 1@2 2@1 2@1, 1@2 3@2 3@2", "n1@2 n2@3 n3@4"},
 	} {
-		var stored []expect.Observation
+		var stored []Observation
 		for i, poll := range strings.Split(c.polls, ",") {
 			for _, o := range parsePoll(poll) {
 				o.Asked = time.Duration(i)
@@ -74,4 +74,9 @@ func TestTermsAreCountedOnOnlyAfterARestart(t *testing.T) {
 		}
 		require.Equal(t, c.claims, strings.Join(claims, " "), name)
 	}
+}
+
+// answer returns the status of a node in a system without terms.
+func answer(n, leader history.NodeID) Observation {
+	return Observation{Silent: leader == "", Status: cluster.Status{Node: n, Leader: leader, Leads: n == leader}}
 }

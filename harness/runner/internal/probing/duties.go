@@ -1,9 +1,10 @@
-package recovery
+package probing
 
 import (
 	"slices"
 	"time"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 )
 
@@ -136,7 +137,7 @@ func (s *sharing) addEarly(op history.Op) {
 	case len(s.earlyServers) > 0: // until then, the nodes are still starting
 		s.isOpeningOver = s.isOpeningOver || !isRoutineRefusal(op)
 		s.earlyRefusals[op.Node]++
-		if s.earlyRefusals[op.Node] == FailuresMin {
+		if s.earlyRefusals[op.Node] == recovery.FailuresMin {
 			s.refusers = append(s.refusers, op.Node)
 		}
 	}

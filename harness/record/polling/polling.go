@@ -1,4 +1,6 @@
-package expect
+// Package polling defines the nodes' answers to a run's status polls, as observations.jsonl stores them, and finds the
+// leaders in them.
+package polling
 
 import (
 	"bufio"
@@ -9,6 +11,14 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
+)
+
+// The checks tell Senkei's own stalls by these two times.
+const (
+	// Timeout is how long a status poll usually waits for an answer.
+	Timeout = 400 * time.Millisecond
+	// Pause is the usual time from the end of a status poll to the start of the next.
+	Pause = 100 * time.Millisecond
 )
 
 // Observation is one node's answer to a status poll, and one line of observations.jsonl. A poll queries all nodes
@@ -31,14 +41,6 @@ func (o Observation) StoreTerm() uint64 {
 		return 0
 	}
 	return o.Term
-}
-
-// inTerm returns a phrase such as " in term 3", or "" if the node reported no term.
-func (o Observation) inTerm() string {
-	if o.StoreTerm() == 0 {
-		return ""
-	}
-	return fmt.Sprintf(" in term %d", o.Term)
 }
 
 const (

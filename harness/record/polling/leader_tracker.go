@@ -1,9 +1,8 @@
-package record
+package polling
 
 import (
 	"slices"
 
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 )
 
@@ -41,7 +40,7 @@ type trackedNode struct {
 }
 
 // Add takes in one poll, which has an answer for each node, and reports whether it shows a new leader.
-func (t *LeaderTracker) Add(poll []expect.Observation) (isNew bool) {
+func (t *LeaderTracker) Add(poll []Observation) (isNew bool) {
 	before, candidate := t.leader, t.successor
 	t.successor = leaderClaim{}
 
@@ -78,7 +77,7 @@ func (t *LeaderTracker) Leader() (node history.NodeID, term uint64) {
 }
 
 // claimOf returns the claim that an answer makes, if any.
-func (t *LeaderTracker) claimOf(o expect.Observation) leaderClaim {
+func (t *LeaderTracker) claimOf(o Observation) leaderClaim {
 	switch earlier := t.nodes[o.Node].claim; {
 	case !o.Leads:
 		return leaderClaim{}
@@ -93,7 +92,7 @@ func (t *LeaderTracker) claimOf(o expect.Observation) leaderClaim {
 
 // findMove reports whether the nodes have left the latest leader for a claim whose term is no higher, and whether that is
 // because their terms have started again.
-func (t *LeaderTracker) findMove(poll []expect.Observation, to leaderClaim) (hasMoved, haveTermsRestarted bool) {
+func (t *LeaderTracker) findMove(poll []Observation, to leaderClaim) (hasMoved, haveTermsRestarted bool) {
 	followers, restarted, hasLeftLeader := 0, 0, false
 	for _, o := range poll {
 		if o.Leader != to.node || o.Term != to.term {
@@ -118,7 +117,7 @@ func (t *LeaderTracker) findMove(poll []expect.Observation, to leaderClaim) (has
 }
 
 // remember updates t.nodes with a poll.
-func (t *LeaderTracker) remember(poll []expect.Observation) {
+func (t *LeaderTracker) remember(poll []Observation) {
 	if t.nodes == nil {
 		t.nodes = map[history.NodeID]trackedNode{}
 	}
@@ -141,7 +140,7 @@ func (t *LeaderTracker) remember(poll []expect.Observation) {
 
 // WithRisingTerm returns an answer of the latest poll with its term counted on, as if the terms had never started again.
 // The injector, the situations and the expectations can thus take the higher term for the later one.
-func (t *LeaderTracker) WithRisingTerm(o expect.Observation) expect.Observation {
+func (t *LeaderTracker) WithRisingTerm(o Observation) Observation {
 	offset := t.offset
 	if o.Leads {
 		offset = t.claimOf(o).offset
@@ -153,7 +152,7 @@ func (t *LeaderTracker) WithRisingTerm(o expect.Observation) expect.Observation 
 }
 
 // WithRisingTerms applies [LeaderTracker.WithRisingTerm] to the stored polls of a run.
-func WithRisingTerms(stored []expect.Observation) []expect.Observation {
+func WithRisingTerms(stored []Observation) []Observation {
 	var tracker LeaderTracker
 	all, first := slices.Clone(stored), 0
 	for i, o := range stored {

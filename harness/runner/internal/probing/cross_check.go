@@ -1,4 +1,4 @@
-package recovery
+package probing
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/record/recovery"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -30,28 +31,28 @@ func (p *Probe) Stop(now time.Duration) {
 }
 
 // describeFailure returns the gap of the step that last failed. until is when the probe stopped trying.
-func (s *script) describeFailure(b *Baseline, until time.Duration) *Gap {
+func (s *script) describeFailure(b *Baseline, until time.Duration) *recovery.Gap {
 	failed := s.steps[s.failedAt]
 
-	what := NoEffect
+	what := recovery.NoEffect
 	switch {
 	case s.survey != nil:
-		what = Silent
+		what = recovery.Silent
 	case failed.isWatch():
-		what = MuteWatch
+		what = recovery.MuteWatch
 	case (failed.demand == newValue || failed.demand == noValue) && s.lastFailure.Outcome == history.OK:
-		what = StaleNode
+		what = recovery.StaleNode
 	case failed.isReadOnly() && s.oldKey != "" && failed.node == "":
-		what = Unreadable
+		what = recovery.Unreadable
 	}
 
 	gap := newGap(what, s.lastFailure, s.failures, until)
-	if what == NoEffect {
+	if what == recovery.NoEffect {
 		gap.Function, gap.Variant = string(failed.function), failed.variant
 	}
 	if failed.node != "" {
 		gap.Nodes = []history.NodeID{failed.node}
-		gap.Conclusive = s.hangs >= FailuresMin
+		gap.Conclusive = s.hangs >= recovery.FailuresMin
 	}
 	if key := cmp.Or(s.oldKey, failed.prefix); key != "" {
 		gap.Keys, gap.KeyCount = []string{key}, 1
@@ -64,7 +65,7 @@ func (s *script) describeFailure(b *Baseline, until time.Duration) *Gap {
 
 	// An old lock may be held by a connection that its client has replaced since. Different transfers may cancel out.
 	isLock := failed.function == history.Acquire || failed.function == history.Release
-	gap.Unclear = gap.Unclear || isLock && s.oldKey != "" || what == StaleNode && s.refusals > 0
+	gap.Unclear = gap.Unclear || isLock && s.oldKey != "" || what == recovery.StaleNode && s.refusals > 0
 	gap.MayBeFull = s.lastFailure.Outcome == history.Failed && failed.stores() && (s.oldKey != "" || failed.form == wideTxn)
 
 	// A balance, or the retention of a log, may forbid just these arguments.
@@ -112,7 +113,7 @@ func (p *Probe) addCrossCheck(s *script, op history.Op, isMet bool) {
 		return
 	case !isMet:
 		s.gap.Conclusive, s.gap.Nodes = true, nil
-		if s.gap.Failures >= FailuresMin { // a cross-check does not make up for too few attempts
+		if s.gap.Failures >= recovery.FailuresMin { // a cross-check does not make up for too few attempts
 			s.gap.Failures += s.crossChecks
 			s.gap.Until = op.End
 		}
@@ -153,13 +154,13 @@ func (s *script) tryOnOldKey(b *Baseline, op history.Op) bool {
 func (p *Probe) CrossChecksMax() int { return 2*len(p.baseline.clients.Nodes) + 1 }
 
 // Finish adds the gaps of a stopped probe to the record.
-func (p *Probe) Finish(r *Record) {
+func (p *Probe) Finish(r *recovery.Record) {
 	b := p.baseline
-	writes := WriteProbe{LastWrite: b.lastUpdate, Succeeded: p.hasStored}
+	writes := recovery.WriteProbe{LastWrite: b.lastUpdate, Succeeded: p.hasStored}
 
 	for _, s := range p.failed {
 		if p.hasStored || !s.steps[s.furthest].stores() || s.survey != nil {
-			r.Gaps = Gaps(r.Gaps).With(*s.gap)
+			r.Gaps = recovery.Gaps(r.Gaps).With(*s.gap)
 			continue
 		}
 
