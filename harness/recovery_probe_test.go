@@ -17,7 +17,6 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/recovery"
 	"senkei/harness/verdict"
-	"senkei/harness/verdict/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -255,7 +254,7 @@ func TestTheProbeDemandsNothingThatNeverWorked(t *testing.T) {
 			_, r := runWithAKill(t, s, s.Nodes(), record.Virtual, 6)
 			for _, v := range r.Checks.Parts {
 				// While the old leader passes requests on, n3 is the only follower that does not serve.
-				isIdle := v.Property == expect.NoIdleNode{}.Name() && name == "an old leader passes requests on"
+				isIdle := v.Property == "service of each node" && name == "an old leader passes requests on"
 				require.Equal(t, !isIdle, v.Status == checker.Valid, v.Reason)
 			}
 		})

@@ -104,7 +104,9 @@ func (t Record) exitFailures(v checker.Verdict, logged []signature.NodeFailure) 
 }
 
 // withNodeFailures dates the failures of nodes by their log lines, and appends them to those of the history.
-func (d Dir) withNodeFailures(t Record, run signature.Run, ofHistory signature.Failures, ofNodes []signature.NodeFailure) signature.Failures {
+func (d Dir) withNodeFailures(
+	t Record, run signature.Run, ofHistory signature.Failures, ofNodes []signature.NodeFailure,
+) signature.Failures {
 	if len(ofNodes) == 0 {
 		return ofHistory
 	}

@@ -10,7 +10,7 @@ import (
 	"senkei/checker/parallel"
 	"senkei/harness/record/election"
 	"senkei/harness/record/replicas"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/internal/expect"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

@@ -9,7 +9,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/internal/expect"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
 )

@@ -83,7 +83,9 @@ func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
 	at := func(seconds time.Duration, f nemesis.Fault) nemesis.Schedule {
 		return nemesis.Schedule{{At: seconds * time.Second, Fault: f}}
 	}
-	reference, described, diskless := record.Record{Test: record.Test{System: "node"}}, record.Record{Test: record.Test{Described: true}}, record.Record{Test: record.Test{Described: true, Crash: record.KeepsNothing}}
+	reference := record.Record{Test: record.Test{System: "node"}}
+	described := record.Record{Test: record.Test{Described: true}}
+	diskless := record.Record{Test: record.Test{Described: true, Crash: record.KeepsNothing}}
 
 	for name, c := range map[string]struct {
 		test    record.Record

@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/internal/expect"
 	"senkei/harness/verdict/internal/runcheck"
 	"senkei/history"
 	"senkei/nemesis"

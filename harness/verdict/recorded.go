@@ -7,7 +7,7 @@ import (
 
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/nemesis"
 	"senkei/workloads"
 )

@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/internal/expect"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

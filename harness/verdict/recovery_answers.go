@@ -20,7 +20,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 )
 

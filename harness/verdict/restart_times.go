@@ -10,8 +10,8 @@ import (
 	"senkei/harness/record/polling"
 	"senkei/harness/record/promise"
 	"senkei/harness/report"
-	"senkei/harness/verdict/blame"
-	"senkei/harness/verdict/expect"
+	"senkei/harness/verdict/internal/blame"
+	"senkei/harness/verdict/internal/expect"
 	"senkei/history"
 	"senkei/nemesis"
 )

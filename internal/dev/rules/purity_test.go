@@ -34,7 +34,7 @@ var pure = []string{
 
 	// plan and harness
 	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
-	"harness/systems/reference", "harness/verdict/blame", "harness/record/election", "harness/verdict/expect",
+	"harness/systems/reference", "harness/verdict/internal/blame", "harness/record/election", "harness/verdict/internal/expect",
 	"harness/record/replicas", "harness/record/signature", "harness/record/polling", "harness/record/recovery",
 
 	// run and features

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 )
 

@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/cluster"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"

@@ -12,7 +12,7 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/record/polling"
 	"senkei/harness/record/recovery"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

@@ -6,7 +6,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 )
 

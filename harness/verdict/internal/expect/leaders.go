@@ -8,7 +8,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record/election"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/blame"
+	"senkei/harness/verdict/internal/blame"
 	"senkei/history"
 )
 
