@@ -64,7 +64,7 @@ func TestTheTimelineGivesAnEndOnlyToAFaultThatLasted(t *testing.T) {
 
 func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {
 	const ms = time.Millisecond
-	killFragile := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n3"}}}
+	killFragile := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}
 	applied := nemesis.Schedule{{At: 100 * ms, For: 100 * ms, Fault: killFragile}}
 	polls := []polling.Observation{{Asked: 300 * ms, Silent: true}, {Asked: 300 * ms}, {Asked: 400 * ms, Told: 410 * ms}}
 	polls[0].Node, polls[1].Node, polls[2].Node = "n1", "n2", "n1"
