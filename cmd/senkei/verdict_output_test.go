@@ -18,7 +18,6 @@ import (
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness"
 	"senkei/history"
-	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/runcommand"
 )
@@ -128,7 +127,7 @@ func TestAMatrixEndsInItsVerdict(t *testing.T) {
 		matrix.Valid: "VALID", matrix.Violation: "INVALID", matrix.Unknown: "UNKNOWN", matrix.Failed: "UNKNOWN",
 	} {
 		all := []matrix.Outcome{{Status: matrix.Valid}, {Status: status}}
-		whole, err := campaignrunner.TallyMatrix(t.Context(), all, nil)
+		whole, err := matrix.Conclude(t.Context(), all, nil)
 		require.NoError(t, err)
 		require.Regexp(t, "^\n"+headline+": ", printShort(campaigncmd.MatrixText("m", all, whole)))
 	}

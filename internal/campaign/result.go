@@ -166,7 +166,7 @@ const (
 // The canary shard is a self-test that must find an injected bug. It exits with ExitValid if it finds the
 // bug, and with ExitUnknown otherwise.
 func (f Facts) ExitCode() int {
-	return Result{Done: []Done{{Facts: f}}}.Tally(0).ExitCode()
+	return Result{Done: []Done{{Facts: f}}}.Tally(nil, 0).ExitCode()
 }
 
 // digest returns a short hash of the facts. Merge compares these hashes to detect conflicting reports for a shard.

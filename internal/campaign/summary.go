@@ -111,7 +111,7 @@ func (r Result) Summary() Summary {
 	for ; next <= r.Shards; next++ {
 		s.Missing = append(s.Missing, next)
 	}
-	t := r.Tally(0)
+	t := r.Tally(nil, 0)
 	for series, c := range t.Series() {
 		if t.Tolerates(series, tally.Starved) {
 			s.Unknown -= c.Starved

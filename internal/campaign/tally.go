@@ -11,7 +11,7 @@ import (
 // This file stores a shard's tally in its result, and adds those up again. The verdict is therefore the same however
 // the runs were divided into shards.
 
-// SetTally records the runs that t has counted. It serves the senkei command.
+// SetTally records the runs that t has counted.
 func (d *Done) SetTally(t *tally.Tally) {
 	total := t.Total()
 	d.Runs = total.Runs
@@ -38,12 +38,9 @@ func (d *Done) SetTally(t *tally.Tally) {
 	}
 }
 
-// Tally adds up the runs of r. missing counts the shards that are required, but have no result. It serves the senkei
-// command: other programs use [Result.Summary].
-func (r Result) Tally(missing int) *tally.Tally { return r.TallyGiven(nil, missing) }
-
-// TallyGiven is like Tally, but sets aside the failures with the known signatures.
-func (r Result) TallyGiven(known []string, missing int) *tally.Tally {
+// Tally adds up the runs of r, and sets aside the failures with the known signatures. missing counts the shards that are
+// required, but have no result.
+func (r Result) Tally(known []string, missing int) *tally.Tally {
 	t := &tally.Tally{Known: known}
 	canaryMissed := false
 	disputed := 0

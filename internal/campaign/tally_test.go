@@ -34,8 +34,8 @@ func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {
 		}
 		stored, err := ReadResult(bytes.NewReader(encode(r)))
 		require.NoError(t, err)
-		require.Equal(t, whole.Verdict(), stored.Tally(0).Verdict())
-		require.Equal(t, whole.Warnings(), stored.Tally(0).Warnings())
+		require.Equal(t, whole.Verdict(), stored.Tally(nil, 0).Verdict())
+		require.Equal(t, whole.Warnings(), stored.Tally(nil, 0).Warnings())
 		require.Equal(t, whole.ExitCode(), stored.Summary().ExitCode())
 	})
 }

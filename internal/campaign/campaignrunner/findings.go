@@ -16,7 +16,7 @@ import (
 
 // TallyAll returns the tally of a result that is meant to cover its whole campaign. Every shard that it lacks is a gap.
 func TallyAll(r campaign.Result, known signature.Known) *tally.Tally {
-	return r.TallyGiven(known, r.Shards-len(r.Done))
+	return r.Tally(known, r.Shards-len(r.Done))
 }
 
 // Findings returns the groups of findings in s, compared with the earlier summaries. The violations come first, and the

@@ -28,3 +28,14 @@ faults: {wobble: {inject: ["true"]}}
 	_, err = MatrixOptions(matrix.Matrix{Systems: []string{systems.Reference}, Faults: faults})
 	require.ErrorContains(t, err, "wobble")
 }
+
+func TestGivenFieldsReplaceThoseOfAMatrixFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "nightly.yaml")
+	require.NoError(t, os.WriteFile(file, []byte("systems: [etcd]\nworkloads: [register]\n"), 0o644))
+
+	m, err := ReadMatrix(matrix.Matrix{Systems: []string{"node"}}, file)
+	require.NoError(t, err)
+	require.Equal(t, "nightly", m.Name)
+	require.Equal(t, []string{"node"}, m.Systems)
+	require.Equal(t, []string{"register"}, m.Workloads)
+}

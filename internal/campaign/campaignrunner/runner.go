@@ -1,7 +1,8 @@
 // Package campaignrunner runs the shards of a campaign on this machine, and keeps their results in a directory, so that an
 // interrupted campaign continues where it stopped. Package campaign defines the shards and merges their results.
 //
-// Seed sweeps, live runs and history checks run in senkei subprocesses. Stored plans run in this process.
+// Seed sweeps, live runs and history checks run in senkei subprocesses. Stored plans run in this process. Package matrix
+// runs the cells of a live shard and saves each outcome, so that an interrupted shard repeats only its unfinished cells.
 package campaignrunner
 
 import (
@@ -212,7 +213,7 @@ func addOutcomes(d *campaign.Done, all []matrix.Outcome, locate func(matrix.Outc
 		f.Failures = o.Failures
 		switch {
 		case o.Status == matrix.Failed:
-			err = cmp.Or(err, fmt.Errorf("%s: %w", f.Replay, RunError(o)))
+			err = cmp.Or(err, fmt.Errorf("%s: %w", f.Replay, runError(o)))
 		case o.Status == matrix.NotOffered:
 			err = cmp.Or(err, usage.Errorf("%s: %s", f.Replay, o.Reason))
 		case o.Starved:

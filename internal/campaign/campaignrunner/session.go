@@ -56,7 +56,7 @@ func (s Session) Conclude(
 	if err != nil {
 		return nil, err
 	}
-	c := &Conclusion{Result: merged, Tally: merged.TallyGiven(known, len(s.Shards)-len(merged.Done))}
+	c := &Conclusion{Result: merged, Tally: merged.Tally(known, len(s.Shards)-len(merged.Done))}
 
 	if interrupted {
 		c.Tally.AddGap("the campaign was interrupted. To continue, repeat the command.")

@@ -40,17 +40,12 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 	}
 }
 
-// RunError returns the error of the first run that Senkei failed to carry out, or nil if there is none.
-func RunError(all ...matrix.Outcome) error {
-	for _, o := range all {
-		switch {
-		case o.DiskFull:
-			return sweep.DiskFullError(o.Reason)
-		case o.Status == matrix.Failed:
-			return errors.New(o.Reason)
-		}
+// runError returns the error of a run that Senkei failed to carry out.
+func runError(o matrix.Outcome) error {
+	if o.DiskFull {
+		return sweep.DiskFullError(o.Reason)
 	}
-	return nil
+	return errors.New(o.Reason)
 }
 
 // statuses maps the exit code of a run to its status.

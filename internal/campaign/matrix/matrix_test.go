@@ -111,7 +111,7 @@ func TestRunResumesAndRetriesFailures(t *testing.T) {
 	require.Len(t, all, 5)
 	require.Equal(t, []string{"failed", "not offered", "unknown", "violation"}, tr.ran[4:], "what stands is not run again")
 	require.Equal(t, []bool{true, false, false, false, false}, tr.told[3:])
-	require.Equal(t, Failed, Worst(all))
+	require.Len(t, FailedRuns(all), 1)
 
 	tr.m.Arguments = []string{"--clients=3"}
 	tr.run(t)
@@ -136,16 +136,6 @@ func TestParallelRunKeepsOrder(t *testing.T) {
 	require.Equal(t, 3, told)
 	for i, c := range m.Cells() {
 		require.Equal(t, c, all[i].Cell)
-	}
-}
-
-func TestWorst(t *testing.T) {
-	require.Equal(t, NotOffered, Worst(nil))
-	order := []Status{NotOffered, Valid, Unknown, Violation, Failed}
-	for i := range order {
-		for j := range order {
-			require.Equal(t, order[max(i, j)], Worst([]Outcome{{Status: order[i]}, {Status: order[j]}}))
-		}
 	}
 }
 

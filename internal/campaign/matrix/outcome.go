@@ -25,7 +25,7 @@ const (
 	Failed     Status = "failed"      // the harness failed, or the request was invalid
 )
 
-// severity orders the statuses from best to worst. The worst status decides the exit code.
+// severity orders the statuses from best to worst.
 //
 // Failed means that Senkei could not carry out a test run. That says nothing against the system under test, but
 // it ranks worst so that nobody overlooks it.

@@ -1,34 +1,38 @@
 package matrix
 
 import (
+	"context"
 	"slices"
 
-	"senkei/checker"
+	"senkei/internal/base/textfmt"
 	"senkei/internal/run/tally"
 )
 
-// Worst returns the status that decides the matrix's exit code. From worst to best, the order is Failed, Violation,
-// Unknown and Valid. The result is NotOffered only if every cell has that status. Up to a quarter of a combination's
-// seeds may be [Outcome.Starved] without making it Unknown.
-func Worst(all []Outcome) Status {
-	if slices.ContainsFunc(all, func(o Outcome) bool { return o.Status == Failed }) {
-		return Failed
-	}
+// Conclude returns the tally of a whole matrix, given the outcomes and the error that [Run] has returned. Unlike
+// [Tally], it has a gap for the work that came to no verdict. The error is treated as by [tally.Tally.Abort].
+func Conclude(ctx context.Context, all []Outcome, failure error) (*tally.Tally, error) {
 	t := Tally(all)
-	switch status := t.Verdict().Status; {
-	case t.Total().Runs == 0:
-		return NotOffered
-	case status == checker.Invalid:
-		return Violation
-	case status == checker.Valid:
-		return Valid
-	default:
-		return Unknown
+	if failure != nil && ctx.Err() != nil {
+		t.AddGap("interrupted after %s. To continue, repeat the command.", textfmt.Count(len(all), "run"))
+		failure = nil
 	}
+	failure = t.Abort(failure)
+
+	// Combinations that this machine does not offer are no gap, as long as another one has run.
+	if failed := FailedRuns(all); len(failed) > 0 {
+		t.AddGap("Senkei could not carry out %s", textfmt.Count(len(failed), "run"))
+	} else if len(all) > 0 && t.Total().Runs == 0 {
+		t.AddGap("no combination is offered here")
+	}
+	return t, failure
 }
 
-// Tally adds up the runs that reached a verdict, with a series for each [Cell.Combination]. It serves the senkei
-// command: other programs use [Worst].
+// FailedRuns returns the outcomes of the runs that Senkei could not carry out.
+func FailedRuns(all []Outcome) []Outcome {
+	return slices.DeleteFunc(slices.Clone(all), func(o Outcome) bool { return o.Status != Failed })
+}
+
+// Tally adds up the runs that reached a verdict, with a series for each [Cell.Combination].
 func Tally(all []Outcome) *tally.Tally {
 	t := &tally.Tally{}
 	for _, o := range all {

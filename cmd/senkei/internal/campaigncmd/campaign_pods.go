@@ -112,5 +112,5 @@ func (f *campaignFlags) runShard(cmd *cobra.Command, c campaign.Campaign, number
 	if err := campaign.WriteFrame(terminal.WithoutEscaping(cmd.OutOrStdout()), done[0]); err != nil {
 		return err
 	}
-	return cli.ExitWith(done[0].Tally(0).ExitCode())
+	return cli.ExitWith(done[0].Tally(nil, 0).ExitCode())
 }

@@ -15,6 +15,7 @@ import (
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/runtimes"
 	"senkei/internal/run/systems"
+	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
 )
 
@@ -87,7 +88,7 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	options.Dir = filepath.Join(f.store, m.Name)
 	options.Tell = newCellPrinter(out, cli.IsVerbose(cmd))
 	all, endedEarly := matrix.Run(ctx, m, options)
-	t, err := campaignrunner.TallyMatrix(ctx, all, endedEarly)
+	t, err := matrix.Conclude(ctx, all, endedEarly)
 	if endedEarly != nil {
 		return cmp.Or(err, reportMatrix(cmd, m.Name, all, t))
 	}
@@ -102,13 +103,20 @@ func (f *matrixFlags) run(cmd *cobra.Command, args []string) error {
 	}
 
 	verdict := reportMatrix(cmd, m.Name, all, t)
-	switch campaignrunner.ObstacleOf(all) {
-	case campaignrunner.DiskFull:
+	return cmp.Or(matrixFailure(all, t), verdict)
+}
+
+// matrixFailure returns the exit code, as an error, of a matrix that ran to its end but could not do its tests. That
+// code outranks the verdict, even a violation. The result is nil for any other matrix.
+func matrixFailure(all []matrix.Outcome, t *tally.Tally) error {
+	switch failed := matrix.FailedRuns(all); {
+	case len(failed) > 0 && failed[0].DiskFull:
 		return cli.ExitStatus(cli.ExitDiskFull)
-	case campaignrunner.RunFailed:
+	case len(failed) > 0:
 		return cli.ExitStatus(cli.ExitFailed)
-	case campaignrunner.NothingOffered:
+	case t.Total().Runs == 0: // this machine offers none of the combinations
 		return cli.ExitStatus(cli.ExitUsage)
+	default:
+		return nil
 	}
-	return verdict
 }

@@ -11,7 +11,6 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/internal/base/textfmt"
-	"senkei/internal/campaign/campaignrunner"
 	"senkei/internal/campaign/matrix"
 	"senkei/internal/run/tally"
 )
@@ -52,7 +51,7 @@ func reportMatrix(cmd *cobra.Command, name string, all []matrix.Outcome, t *tall
 
 // MatrixText returns the verdict on a matrix. t is its tally.
 func MatrixText(name string, all []matrix.Outcome, t *tally.Tally) *verdicttext.Text {
-	failed := campaignrunner.FailedRuns(all)
+	failed := matrix.FailedRuns(all)
 	v := verdicttext.OfTally(t, fmt.Sprintf("%s of the matrix %q: %s", textfmt.Count(t.Total().Runs, "run"), name, t.Total()))
 	violated := t.Total().Violated > 0
 	if len(failed) > 0 && !violated {
