@@ -3,10 +3,7 @@ package sweep
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"strconv"
-	"syscall"
 
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
@@ -26,7 +23,9 @@ func (c Config) WorkVirtual(
 		result := virtualResult(r)
 		var saveErr error
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
-			result, saveErr = saveVirtual(ctx, loop.Runner, r)
+			err := loop.Runner.Keep(ctx, r.Run)
+			result = virtualResult(r) // keeping a run reviews it, which may change its result
+			saveErr = result.noteSaveError(err)
 		}
 		if w.Setup.ScheduleFile != "" { // a profile draws more faults than a run can take
 			for _, step := range r.Result.Missed {
@@ -45,20 +44,7 @@ func (c Config) WorkVirtual(
 	})
 }
 
-// saveVirtual keeps r in the store, and returns its result after the review.
-func saveVirtual(ctx context.Context, runner experiment.Runner, r *seedsearch.SeedRun) (SeedResult, error) {
-	err := runner.Keep(ctx, r.Run)
-	result := virtualResult(r)
-	switch {
-	case errors.Is(err, syscall.ENOSPC): // not fatal, because the seed is enough to replay the run
-		result.DiskFull = true
-		result.Dir = ""
-	case err != nil:
-		return result, fmt.Errorf("keep seed %d: %w", result.Seed, err)
-	}
-	return result, nil
-}
-
+// virtualResult summarizes the run of a seed.
 func virtualResult(r *seedsearch.SeedRun) SeedResult {
 	result := SeedResult{Seed: r.Seed, Doubts: r.Doubts, Untested: r.Untested, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,

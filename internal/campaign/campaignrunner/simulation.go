@@ -119,9 +119,6 @@ func (r *Runner) runPlans(ctx context.Context, plans []string, d *campaign.Done)
 		return current.Plan, w, err
 	}
 	record := func(run *seedloop.Run) error {
-		if run.Err != nil {
-			return run.Err
-		}
 		o := run.Outcome
 		result := sweep.NewSeedResult(run.Seed, o)
 		if sweep.MissesFailure(current, o) {

@@ -214,9 +214,6 @@ func (h *hunter) search() (shortest *seedloop.Run, err error) {
 	}
 	began, r := h.CPU(), &h.result
 	record := func(run *seedloop.Run) error {
-		if run.Err != nil {
-			return run.Err
-		}
 		o := run.Outcome
 		r.Runs++
 		r.Digest += seedloop.Digest(run.Seed, o.Hash)
@@ -267,9 +264,6 @@ func (h *hunter) searchBlackBox() error {
 	return seedloop.Runner{
 		First: h.First + uint64(r.Runs), Last: h.Last, Source: h.plans, Options: blind,
 		After: func(run *seedloop.Run) error {
-			if run.Err != nil {
-				return run.Err
-			}
 			r.BlindRuns++
 			if run.Outcome.Blind == "" {
 				return nil

@@ -28,13 +28,13 @@ type Runner struct {
 	// above 1, Source, Before and After are called concurrently.
 	Jobs int
 
+	// Source makes the plan of each seed. Its error counts as if the After hook had returned it.
 	Source  simulation.Source
 	Options simulation.Options
 
 	// The Before hook is called just before a plan runs, and may change the run's Options. It may be nil.
 	Before func(*Run)
-	// The After hook is called once for each seed that was started, even if Source could not make a plan for that
-	// seed. The hook must not be nil.
+	// The After hook is called once for each plan that has run. It must not be nil.
 	//
 	// To stop early, return an error from the hook. No new seeds start after that, but running seeds still finish
 	// and reach the hook. Because seeds start in order, the hook thus sees every seed below the one that made it
@@ -49,9 +49,6 @@ type Run struct {
 	Workload workloads.Workload
 	Options  simulation.Options
 	Outcome  simulation.Outcome
-	// Err is the error that Runner.Source returned if it could not make a plan for this seed. In that case
-	// nothing was run, and Outcome is empty.
-	Err error
 }
 
 // ErrStop is the error that the Runner.After hook returns to skip the remaining seeds. Runner.Run does not report it.
@@ -63,12 +60,11 @@ var ErrStop = errors.New("skip the remaining seeds")
 // If ctx ends, Run lets the seeds in progress finish, but starts no more. The first seed that is skipped
 // counts as having failed with ctx's error.
 func (r Runner) Run(ctx context.Context) error {
-	return Each(ctx, r.First, r.Last, r.Stride, r.Jobs, r.runSeed)
+	return forEachSeed(ctx, r.First, r.Last, r.Stride, r.Jobs, r.runSeed)
 }
 
-// Each calls run for the seeds first, first+stride and so on, up to last. It is the loop of [Runner.Run], for callers
-// that simulate something other than plans, and it treats its arguments, errors and ctx in the same way.
-func Each(ctx context.Context, first, last, stride uint64, jobs int, run func(seed uint64) error) error {
+// forEachSeed calls run for the seeds first, first+stride and so on, up to last. It is the loop of [Runner.Run].
+func forEachSeed(ctx context.Context, first, last, stride uint64, jobs int, run func(seed uint64) error) error {
 	q := &queue{next: first, last: last, stride: max(stride, 1), empty: first > last}
 	work := func() {
 		for seed, ok := q.pop(); ok; seed, ok = q.pop() {
@@ -96,14 +92,16 @@ func Each(ctx context.Context, first, last, stride uint64, jobs int, run func(se
 }
 
 func (r Runner) runSeed(seed uint64) error {
-	run := &Run{Seed: seed, Options: r.Options}
-	run.Plan, run.Workload, run.Err = r.Source(seed)
-	if run.Err == nil {
-		if r.Before != nil {
-			r.Before(run)
-		}
-		run.Outcome = simulation.Run(run.Plan, run.Workload, run.Options)
+	plan, w, err := r.Source(seed)
+	if err != nil {
+		return err
 	}
+
+	run := &Run{Seed: seed, Plan: plan, Workload: w, Options: r.Options}
+	if r.Before != nil {
+		r.Before(run)
+	}
+	run.Outcome = simulation.Run(run.Plan, run.Workload, run.Options)
 	return r.After(run)
 }
 

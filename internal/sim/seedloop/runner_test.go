@@ -13,59 +13,69 @@ import (
 	"senkei/workloads"
 )
 
-var errNoPlan = errors.New("no plan")
-
-func noPlan(uint64) (simulation.Plan, workloads.Workload, error) {
-	return simulation.Plan{}, workloads.Workload{}, errNoPlan
-}
-
 func TestEachSeedRunsOnce(t *testing.T) {
 	for _, c := range []struct {
-		runner Runner
-		want   []uint64
+		first, last, stride uint64
+		jobs                int
+		want                []uint64
 	}{
-		{Runner{First: 3, Last: 5}, []uint64{3, 4, 5}},
-		{Runner{First: 1, Last: 0}, nil},
-		{Runner{First: 2, Last: 9, Stride: 3}, []uint64{2, 5, 8}},
-		{Runner{First: 1, Last: 6, Jobs: 4}, []uint64{1, 2, 3, 4, 5, 6}},
-		{Runner{First: math.MaxUint64, Last: math.MaxUint64}, []uint64{math.MaxUint64}},
+		{first: 3, last: 5, want: []uint64{3, 4, 5}},
+		{first: 1, last: 0},
+		{first: 2, last: 9, stride: 3, want: []uint64{2, 5, 8}},
+		{first: 1, last: 6, jobs: 4, want: []uint64{1, 2, 3, 4, 5, 6}},
+		{first: math.MaxUint64, last: math.MaxUint64, want: []uint64{math.MaxUint64}},
 	} {
 		var mu sync.Mutex
 		var got []uint64
-		c.runner.Source = noPlan
-		c.runner.After = func(run *Run) error {
+		err := forEachSeed(t.Context(), c.first, c.last, c.stride, c.jobs, func(seed uint64) error {
 			mu.Lock()
 			defer mu.Unlock()
-			got = append(got, run.Seed)
+			got = append(got, seed)
 			return nil
-		}
-		require.NoError(t, c.runner.Run(t.Context()))
+		})
+		require.NoError(t, err)
 		require.ElementsMatch(t, c.want, got)
 	}
 }
 
+var errNoPlan = errors.New("no plan")
+
 func TestLowestFailingSeedWins(t *testing.T) {
 	higherFailed := make(chan struct{})
-	r := Runner{First: 1, Last: 1000, Jobs: 2, Source: noPlan, After: func(run *Run) error {
-		if run.Seed == 1 {
+	err := forEachSeed(t.Context(), 1, 1000, 1, 2, func(seed uint64) error {
+		if seed == 1 {
 			<-higherFailed
-			return run.Err
+			return errNoPlan
 		}
 		close(higherFailed) // panics if a third seed starts
 		return ErrStop
-	}}
-	require.ErrorIs(t, r.Run(t.Context()), errNoPlan)
+	})
+	require.ErrorIs(t, err, errNoPlan)
 }
 
 func TestStopAndCancellationSkipTheRest(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	runs := 0
-	r := Runner{First: 1, Last: 9, Source: noPlan, After: func(*Run) error {
+	stop := func(uint64) error {
 		runs++
 		return ErrStop
-	}}
-	require.NoError(t, r.Run(ctx))
+	}
+	require.NoError(t, forEachSeed(ctx, 1, 9, 1, 0, stop))
 	cancel()
-	require.ErrorIs(t, r.Run(ctx), context.Canceled)
+	require.ErrorIs(t, forEachSeed(ctx, 1, 9, 1, 0, stop), context.Canceled)
 	require.Equal(t, 1, runs)
+}
+
+func TestASeedWithoutAPlanEndsTheLoop(t *testing.T) {
+	var asked []uint64
+	r := Runner{
+		First: 1, Last: 9,
+		Source: func(seed uint64) (simulation.Plan, workloads.Workload, error) {
+			asked = append(asked, seed)
+			return simulation.Plan{}, workloads.Workload{}, errNoPlan
+		},
+		After: func(*Run) error { return errors.New("a seed ran without a plan") },
+	}
+	require.ErrorIs(t, r.Run(t.Context()), errNoPlan)
+	require.Equal(t, []uint64{1}, asked)
 }

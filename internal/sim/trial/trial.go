@@ -88,36 +88,46 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 		counts simulation.Counts
 		lowest *Failed
 	)
+	record := func(result Failed) error {
+		mu.Lock()
+		defer mu.Unlock()
+		counts.Add(result.Outcome.Counts)
+		if t.Ran != nil {
+			t.Ran()
+		}
+		if result.Class() == "" {
+			return nil
+		}
+
+		isRepeatable := result.Err == nil && result.Difference == nil
+		if isRepeatable && t.Tolerate != nil && t.Tolerate(result.Seed, result.Outcome) {
+			return nil
+		}
+
+		// The failure is not the loop's error, because a lower seed that the end of ctx has skipped would hide it.
+		if lowest == nil || result.Seed < lowest.Seed {
+			lowest = &result
+		}
+		return seedloop.ErrStop
+	}
+
 	t.coverage = &coverage{}
 	runner := seedloop.Runner{
 		First: t.First, Last: t.Last, Jobs: cmp.Or(t.Jobs, runtime.GOMAXPROCS(0)), Options: t.Options,
 		Source: func(seed uint64) (simulation.Plan, workloads.Workload, error) {
 			p, err := t.Plan(seed)
-			return p, t.Workload, err
+			if err != nil {
+				return p, t.Workload, record(Failed{Seed: seed, Plan: p, Err: err})
+			}
+			return p, t.Workload, nil
 		},
 		Before: func(run *seedloop.Run) { run.Options.Node = t.coverage.observe(run.Plan, run.Options.Node) },
 		After: func(run *seedloop.Run) error {
-			result := Failed{Seed: run.Seed, Plan: run.Plan, Outcome: run.Outcome, Err: run.Err}
+			result := Failed{Seed: run.Seed, Plan: run.Plan, Outcome: run.Outcome}
 			if needsRerun(run) {
 				result.Difference = simulation.Repeats(run.Plan, t.Workload, t.Options)
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			counts.Add(run.Outcome.Counts)
-			if t.Ran != nil {
-				t.Ran()
-			}
-			if result.Class() == "" {
-				return nil
-			}
-			isRepeatable := result.Err == nil && result.Difference == nil
-			if isRepeatable && t.Tolerate != nil && t.Tolerate(run.Seed, run.Outcome) {
-				return nil
-			}
-			if lowest == nil || result.Seed < lowest.Seed {
-				lowest = &result
-			}
-			return seedloop.ErrStop
+			return record(result)
 		},
 	}
 	_ = runner.Run(ctx) // the only possible error is that of ctx
@@ -127,7 +137,7 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 // needsRerun reports whether a run should be repeated to check that the node is deterministic. Every failed run is
 // repeated, unless it failed by flooding the network. Of the runs that passed, only a sample is repeated.
 func needsRerun(run *seedloop.Run) bool {
-	if run.Err != nil || run.Outcome.Class == "flood" {
+	if run.Outcome.Class == "flood" {
 		return false
 	}
 	return run.Outcome.Class != "" || run.Seed%rerunEvery == 1

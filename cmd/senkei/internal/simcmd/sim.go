@@ -29,8 +29,8 @@ import (
 )
 
 // This file defines "senkei sim" and its flags. The command runs one simulated cluster for each seed in a
-// range. Package sweep does the work. sweep.go prints it for the reference node, and user_node.go for a
-// user's node program.
+// range. Package sweep does the work. sweep.go prints it for the reference node, user_node.go for a
+// user's node program, and virtual.go for the programs of a Go store.
 
 // Flags holds the flags of "senkei sim". The "replay" and shrink commands share some of them.
 type Flags struct {
@@ -50,8 +50,9 @@ type Flags struct {
 	virtual     runsetup.Options // the further settings of --system
 	virtualArgs []string         // the same as flags, for a replay command
 
-	budget   time.Duration          // 0 is no limit
-	schedule *runsetup.ScheduleText // of state machines; see loadSchedule
+	budget    time.Duration          // 0 is no limit
+	schedule  *runsetup.ScheduleText // of state machines; see loadSchedule
+	scheduled []string               // the kinds of fault in that schedule
 }
 
 // Sim returns the command "senkei sim".
@@ -143,11 +144,12 @@ func (f *Flags) runStateMachines(cmd *cobra.Command) error {
 		return err
 	}
 	printNotes(cmd.ErrOrStderr(), notes)
+	f.scheduled = scheduled
 
 	if f.UserNode.Command != "" {
-		return f.runUserNode(cmd, seeds, scheduled)
+		return f.runUserNode(cmd, seeds)
 	}
-	return f.runSweep(cmd, seeds, scheduled)
+	return f.runSweep(cmd, seeds)
 }
 
 // loadSchedule sets f.schedule, if --schedule was given.

@@ -2,9 +2,7 @@ package simcmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -28,18 +26,16 @@ import (
 // This file implements "senkei sim" for the reference node, and prints the result of any sweep. A sweep is one
 // simulation for each seed in a range. Package sweep runs the seeds, and adds up their results.
 
-// runSweep runs a seed sweep across worker processes and prints the results. For scheduled, see [sweep.Totals].
-func (f *Flags) runSweep(cmd *cobra.Command, all sweep.Range, scheduled []string) error {
+// runSweep runs a seed sweep across worker processes and prints the results.
+func (f *Flags) runSweep(cmd *cobra.Command, all sweep.Range) error {
 	path, remove, err := binaries.SelfWithBug(cmd.Context(), f.Bug)
 	if err != nil {
 		return err
 	}
 	defer remove()
-	errs := cmd.ErrOrStderr()
-	fmt.Fprintf(errs, "Senkei: %s of %s, workload %s, %s\n",
-		f.describeSeeds(all), f.describeFaults(), f.Workload, textfmt.Count(f.Jobs, "job"))
-	t, stop := f.followSweep(errs, all)
-	t.Scheduled = scheduled
+
+	subject := fmt.Sprintf("%s, workload %s, %s", f.describeFaults(), f.Workload, textfmt.Count(f.Jobs, "job"))
+	t, stop := f.beginSweep(cmd, all, subject)
 	err = f.Config().RunWorkers(cmd.Context(), t, path, cli.CommandLine(cmd), f.Jobs)
 	stop()
 	return f.reportSweep(cmd, t, all, err)
@@ -78,9 +74,14 @@ func addSkippedSeeds(v *verdicttext.Text, t *sweep.Totals, all sweep.Range) {
 	}
 }
 
-// followSweep returns the totals of a new sweep, and shows their progress until stop is called.
-func (f *Flags) followSweep(errs io.Writer, all sweep.Range) (_ *sweep.Totals, stop func()) {
+// beginSweep announces a sweep of the given subject. It returns the sweep's totals, and shows their progress until stop
+// is called.
+func (f *Flags) beginSweep(cmd *cobra.Command, all sweep.Range, subject string) (_ *sweep.Totals, stop func()) {
+	errs := cmd.ErrOrStderr()
+	fmt.Fprintf(errs, "Senkei: %s of %s\n", f.describeSeeds(all), subject)
+
 	t := f.Config().NewTotals(all)
+	t.Scheduled = f.scheduled
 	text := func(ended bool) string { return sweepProgressText(t, f.budget, ended) }
 	return t, terminal.NewStatusLine(errs).Follow(10*time.Second, text)
 }
@@ -120,7 +121,7 @@ func sweepProgressText(t *sweep.Totals, limit time.Duration, ended bool) string 
 //
 // With --corpus, reportSweep has a side effect; see [sweep.Config.ExtendCorpus].
 func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range, failure error) error {
-	ctx, out := cmd.Context(), cli.TextOutput(cmd)
+	ctx := cmd.Context()
 	failure = t.Finish(ctx, failure)
 	runs := t.Tally.Total().Runs
 	if failure != nil && runs == 0 {
@@ -161,10 +162,7 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 		v.Add(verdicttext.RankEssential, "If the design changed on purpose, update the design rules, "+
 			"or leave them out with --rules safety,liveness.")
 	}
-	v.AddWarnings(&t.Tally)
-	f.recordSweep(ctx, &t.Tally, groups, v)
-	v.Print(out, cli.IsVerbose(cmd))
-	return cmp.Or(failure, cli.FinishTally(cmd, &t.Tally, groups, f.virtual.Skip))
+	return cmp.Or(failure, f.endSweep(cmd, &t.Tally, groups, v))
 }
 
 func (f *Flags) addTotals(v *verdicttext.Text, t *sweep.Totals) {
@@ -213,10 +211,16 @@ func (f *Flags) junitCase(t *tally.Tally, report string) junit.Case {
 	return t.Case(cmp.Or(f.UserNode.Command, f.System, systems.Reference), name, report)
 }
 
-// recordSweep reports the test cases of a sweep with the verdict v. The case for the whole sweep has all of v, so that
-// it names what was not tested.
-func (f *Flags) recordSweep(ctx context.Context, t *tally.Tally, groups []tally.Group, v *verdicttext.Text) {
+// endSweep adds the warnings of a sweep to its verdict v, and reports that as text, JUnit and JSON. It returns the exit
+// code as an error.
+func (f *Flags) endSweep(cmd *cobra.Command, t *tally.Tally, groups []tally.Group, v *verdicttext.Text) error {
+	v.AddWarnings(t)
+
+	// The test case for the whole sweep has all of v, so that it names what was not tested.
 	whole := f.junitCase(t, v.String())
 	whole.Warnings = v.Warnings()
-	cli.RecordJUnit(ctx, tally.GroupCases(t, groups, whole, verdicttext.ExplainGroup)...)
+	cli.RecordJUnit(cmd.Context(), tally.GroupCases(t, groups, whole, verdicttext.ExplainGroup)...)
+
+	v.Print(cli.TextOutput(cmd), cli.IsVerbose(cmd))
+	return cli.FinishTally(cmd, t, groups, f.virtual.Skip)
 }

@@ -109,9 +109,8 @@ func (f *Flags) WithNodeFlags(c cmdline.Command) cmdline.Command {
 	return f.Config().WithNodeFlags(c)
 }
 
-// runUserNode runs the seeds on the user's own nodes, and reports the first seed that fails. For scheduled, see
-// [sweep.Totals].
-func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []string) error {
+// runUserNode runs the seeds on the user's own nodes, and reports the first seed that fails.
+func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	if f.Bug != "" || f.corpus != "" {
 		return usage.Errorf("--bug and --corpus work only with the reference store: leave out --node")
 	}
@@ -132,10 +131,8 @@ func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []str
 		return err
 	}
 
-	fmt.Fprintf(errs, "Senkei: %s of %s, workload %s, on nodes that run %s\n",
-		f.describeSeeds(all), f.describeFaults(), f.Workload, f.UserNode.Command)
-	totals, stop := f.followSweep(errs, all)
-	totals.Scheduled = scheduled
+	subject := fmt.Sprintf("%s, workload %s, on nodes that run %s", f.describeFaults(), f.Workload, f.UserNode.Command)
+	totals, stop := f.beginSweep(cmd, all, subject)
 	failed := s.Run(ctx, totals)
 	stop()
 
@@ -157,10 +154,7 @@ func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range, scheduled []str
 		addScope(v, profile, s.Unchecked())
 	}
 	v.ListGroups(&totals.Tally, groups)
-	v.AddWarnings(&totals.Tally)
-	f.recordSweep(ctx, &totals.Tally, groups, v)
-	v.Print(cli.TextOutput(cmd), cli.IsVerbose(cmd))
-	return cli.FinishTally(cmd, &totals.Tally, groups, nil)
+	return f.endSweep(cmd, &totals.Tally, groups, v)
 }
 
 // reportUserNodeFailure shrinks a failure, saves it and reports it.

@@ -137,9 +137,8 @@ func (f *Flags) runVirtualSweep(cmd *cobra.Command) error {
 		return f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
 	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
-	fmt.Fprintf(errs, "Senkei: %s of %s, %s, workload %s, %s\n",
-		f.describeSeeds(seeds), sys.Name, f.faultSource(), names, textfmt.Count(f.Jobs, "job"))
-	t, stop := f.followSweep(errs, seeds)
+	subject := fmt.Sprintf("%s, %s, workload %s, %s", sys.Name, f.faultSource(), names, textfmt.Count(f.Jobs, "job"))
+	t, stop := f.beginSweep(cmd, seeds, subject)
 	err = f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil
