@@ -10,23 +10,23 @@ import (
 
 	"senkei/harness"
 	"senkei/internal/sim"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simrecord"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/senkeitest"
 )
 
 // explainFailure returns the failure message for a failed run. It first shrinks the run to a smaller one that
 // fails in the same way, and writes a report of the smaller run. It skips both steps if the run failed
 // because the node is nondeterministic.
-func explainFailure(t testing.TB, s *trial.Trial, f *trial.Failed) string {
+func explainFailure(t testing.TB, s *nodesweep.Sweep, f *nodesweep.Failure) string {
 	if f.Err != nil {
 		return f.Err.Error()
 	}
 	var b strings.Builder
 	again := fmt.Sprintf("Again: SENKEI_SEEDS=%d go test -run '^%s$'", f.Seed, strings.ReplaceAll(t.Name(), "/", "$/^"))
 	shrunk := s.Shrink(context.Background(), f)
-	b.WriteString(trial.Tell(f, shrunk))
+	b.WriteString(nodesweep.Explain(f, shrunk))
 	if f.Difference == nil {
 		if dir, err := writeReport(t, s, shrunk.Plan, again); err != nil {
 			fmt.Fprintf(&b, "No report could be left: %s\n", err)
@@ -40,7 +40,7 @@ func explainFailure(t testing.TB, s *trial.Trial, f *trial.Failed) string {
 
 // writeReport reruns plan p with tracing on, and saves the results and an HTML report in a new artifact
 // directory. The last argument tells the user how to repeat the run, and is saved too.
-func writeReport(t testing.TB, s *trial.Trial, p simulation.Plan, again string) (harness.Dir, error) {
+func writeReport(t testing.TB, s *nodesweep.Sweep, p simulation.Plan, again string) (harness.Dir, error) {
 	path, err := senkeitest.Artifacts(t)
 	if err != nil {
 		return "", err

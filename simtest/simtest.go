@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"senkei/internal/base/cmdline"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/machine"
 	"senkei/workloads"
 )
@@ -44,7 +44,7 @@ const (
 // If several seeds fail, Run reports the lowest.
 func Run(t testing.TB, node machine.New, o Options) {
 	t.Helper()
-	s, err := newTrial(node, o)
+	s, err := newSweep(node, o)
 	if err != nil {
 		t.Fatalf("simtest: %s", err)
 	}
@@ -56,7 +56,7 @@ func Run(t testing.TB, node machine.New, o Options) {
 		t.Errorf("simtest: no operation was ever carried out in %d runs, so nothing is proved: "+
 			"does the node reply to requests?", s.Last-s.First+1)
 	default:
-		summary := trial.Did(counts)
+		summary := nodesweep.DescribeCounts(counts)
 		// List the Raft rules that could not be checked, but only if a leader was seen. A system that never
 		// reports a leader probably does not use Raft.
 		if unchecked := s.Unchecked(); counts.Leaders > 0 && len(unchecked) > 0 {
@@ -81,7 +81,7 @@ type Found struct {
 // Unlike Run, Find does not shrink the failing run or write any files.
 func Find(t testing.TB, node machine.New, o Options) Found {
 	t.Helper()
-	s, err := newTrial(node, o)
+	s, err := newSweep(node, o)
 	if err != nil {
 		t.Fatalf("simtest: %s", err)
 	}
@@ -93,10 +93,10 @@ func Find(t testing.TB, node machine.New, o Options) Found {
 	return Found{failed.Seed, failed.Class(), failed.Text()}
 }
 
-// newTrial validates o, and converts it to a trial.Trial, which simulates a cluster of the given node once
+// newSweep validates o, and converts it to a nodesweep.Sweep, which simulates a cluster of the given node once
 // per seed.
-func newTrial(node machine.New, o Options) (*trial.Trial, error) {
-	s := &trial.Trial{Options: simulation.Options{Node: node}, Workload: o.Workload, First: 1, Last: defaultSeeds}
+func newSweep(node machine.New, o Options) (*nodesweep.Sweep, error) {
+	s := &nodesweep.Sweep{Options: simulation.Options{Node: node}, Workload: o.Workload, First: 1, Last: defaultSeeds}
 	if s.Workload.Name == "" {
 		s.Workload = workloads.Register()
 	}

@@ -64,7 +64,7 @@ func TestTheStagesFindTypicalMistakes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			first, last := courseSeeds(t, c[0])
-			_, failed := newTrial(t, pythonCommand(t, variant(t, c[1:]...)), c[0], 0, first, last).Run(t.Context())
+			_, failed := newSweep(t, pythonCommand(t, variant(t, c[1:]...)), c[0], 0, first, last).Run(t.Context())
 			require.NotNil(t, failed)
 			require.NotEqual(t, "panic", failed.Class(), failed.Text())
 			t.Logf("seed %d: %s", failed.Seed, failed.Class())
@@ -80,7 +80,7 @@ func TestRestartStageRejectsARaftWithoutADiskAtOnce(t *testing.T) {
 		simulation.ClassLinearizability: append([]string{`self.wants.append({"status": status})`, "pass"}, diskless...),
 	} {
 		t.Run(class, func(t *testing.T) {
-			_, failed := newTrial(t, pythonCommand(t, variant(t, pairs...)), "restart", 0, 1, 1).Run(t.Context())
+			_, failed := newSweep(t, pythonCommand(t, variant(t, pairs...)), "restart", 0, 1, 1).Run(t.Context())
 			require.NotNil(t, failed)
 			require.Equal(t, class, failed.Class(), failed.Text())
 		})
@@ -91,7 +91,7 @@ func TestForgottenVoteDoesNotPassSilently(t *testing.T) {
 	file := variant(t, `{"term": term, "vote": vote}`, `{"term": term}`,
 		"self.tell(term=self.term, vote=self.vote, first=1, log=self.log)", "pass",
 		`{"status": status}`, `{"status": {k: status[k] for k in ("term", "vote", "leader") if k in status}}`)
-	all := newTrial(t, pythonCommand(t, file), "restart", 0, 1, 3)
+	all := newSweep(t, pythonCommand(t, file), "restart", 0, 1, 3)
 	_, failed := all.Run(t.Context())
 	require.Nil(t, failed)
 	require.Contains(t, strings.Join(all.Unchecked(), "\n"), `durable before sent: report "term" and "vote"`)
@@ -99,7 +99,7 @@ func TestForgottenVoteDoesNotPassSilently(t *testing.T) {
 
 func TestRunEndsSoonAfterBrokenNodesBeginToQuarrel(t *testing.T) {
 	command := pythonCommand(t, variant(t, " and complete", ""))
-	counts, failed := newTrial(t, command, "catch-up", 0, 2, 2).Run(t.Context())
+	counts, failed := newSweep(t, command, "catch-up", 0, 2, 2).Run(t.Context())
 	require.NotNil(t, failed)
 	require.Equal(t, "leader completeness", failed.Class())
 	require.Less(t, counts.Events, 20_000)

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/internal/dev/testlevel"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/machine/program"
 	"senkei/workloads"
 )
@@ -26,7 +26,7 @@ var interpreter = sync.OnceValues(func() (string, error) {
 })
 
 // try runs a Python node on some seeds of a profile.
-func try(t *testing.T, file, profile string, nodes int, seeds uint64) (simulation.Counts, *trial.Failed) {
+func try(t *testing.T, file, profile string, nodes int, seeds uint64) (simulation.Counts, *nodesweep.Failure) {
 	return run(t, pythonCommand(t, file), profile, nodes, seeds)
 }
 
@@ -40,18 +40,18 @@ func pythonCommand(t *testing.T, file string) string {
 	return `"` + python + `" -S "` + file + `"`
 }
 
-func run(t *testing.T, command, profile string, nodes int, seeds uint64) (simulation.Counts, *trial.Failed) {
-	return newTrial(t, command, profile, nodes, 2, seeds+1).Run(t.Context())
+func run(t *testing.T, command, profile string, nodes int, seeds uint64) (simulation.Counts, *nodesweep.Failure) {
+	return newSweep(t, command, profile, nodes, 2, seeds+1).Run(t.Context())
 }
 
-// newTrial returns what "senkei sim --node command --profile profile --nodes nodes --seeds first-last" runs.
-func newTrial(t *testing.T, command, profile string, nodes int, first, last uint64) *trial.Trial {
+// newSweep returns what "senkei sim --node command --profile profile --nodes nodes --seeds first-last" runs.
+func newSweep(t *testing.T, command, profile string, nodes int, first, last uint64) *nodesweep.Sweep {
 	host, err := program.New(command)
 	require.NoError(t, err)
 	t.Cleanup(host.Close)
 	p, err := simulation.FindProfile(profile)
 	require.NoError(t, err)
-	return &trial.Trial{
+	return &nodesweep.Sweep{
 		Options: simulation.Options{Node: host.Node}, Workload: workloads.Register(),
 		Profiles: []simulation.Profile{p.ForOwn(nodes)}, First: first, Last: last,
 		Jobs: 1, // a second job would only run seeds beyond the first failure
@@ -61,7 +61,7 @@ func newTrial(t *testing.T, command, profile string, nodes int, first, last uint
 func TestRaftPassesAllStages(t *testing.T) {
 	for _, stage := range simulation.Stages() {
 		t.Run(stage.Name, func(t *testing.T) {
-			all := newTrial(t, pythonCommand(t, "raft.py"), stage.Name, 0, 2, 4)
+			all := newSweep(t, pythonCommand(t, "raft.py"), stage.Name, 0, 2, 4)
 			counts, failed := all.Run(t.Context())
 			if failed != nil {
 				t.Fatalf("seed %d: %s", failed.Seed, failed.Text())
@@ -116,12 +116,12 @@ func TestTheFirstNodeOfThePageServesAloneAndNotInCompany(t *testing.T) {
 
 func TestTheTemplatesOfTheCourseFailTheFirstStage(t *testing.T) {
 	const folder = "../../docs/course/raft/"
-	for language, first := range map[string]func(t *testing.T) *trial.Failed{
-		"python": func(t *testing.T) *trial.Failed {
+	for language, first := range map[string]func(t *testing.T) *nodesweep.Failure{
+		"python": func(t *testing.T) *nodesweep.Failure {
 			_, failed := try(t, folder+"raft.py", "elect", 0, 1)
 			return failed
 		},
-		"go": func(t *testing.T) *trial.Failed {
+		"go": func(t *testing.T) *nodesweep.Failure {
 			built := filepath.Join(t.TempDir(), "raft")
 			output, err := exec.Command("go", "build", "-o", built, folder+"raft.go").CombinedOutput()
 			require.NoError(t, err, string(output))

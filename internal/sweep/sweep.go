@@ -5,7 +5,7 @@
 // digest depend only on the seeds and the code. They do not depend on the number of workers or the order of their
 // results.
 //
-// Two kinds of sweep need no workers, because their nodes are processes already: [Config.WorkVirtual] for a Go store,
+// Two kinds of sweep need no workers, because their nodes are processes already: [Config.RunGoStore] for a Go store,
 // and [UserNodeSweep] for a user's node program.
 package sweep
 

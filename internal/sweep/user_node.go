@@ -10,12 +10,12 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/workloads"
 )
 
-// This file runs a sweep on a user's node program. Package trial runs the seeds. Decided here is when to stop, and what
+// This file runs a sweep on a user's node program. Package nodesweep runs the seeds. Decided here is when to stop, and what
 // becomes of a failure.
 
 const (
@@ -45,7 +45,7 @@ type NodeProgram interface {
 type UserNodeSweep struct {
 	config  Config
 	program NodeProgram
-	trial   trial.Trial
+	seeds   nodesweep.Sweep
 
 	// cancelKill keeps an interrupt from killing the program at once. It reports false if that has happened already.
 	cancelKill func() bool
@@ -56,7 +56,7 @@ type UserNodeSweep struct {
 func (c Config) NewUserNodeSweep(
 	program NodeProgram, profile simulation.Profile, w workloads.Workload, all Range, jobs int,
 ) *UserNodeSweep {
-	return &UserNodeSweep{config: c, program: program, trial: trial.Trial{
+	return &UserNodeSweep{config: c, program: program, seeds: nodesweep.Sweep{
 		Options: c.Options, Workload: w, Profiles: []simulation.Profile{profile},
 		First: all.First, Last: all.Last, Jobs: jobs,
 		Adapt: func(p *simulation.Plan) error {
@@ -82,14 +82,14 @@ func (s *UserNodeSweep) Start(ctx context.Context) error {
 func (s *UserNodeSweep) Close() { s.cancelKill() }
 
 // Run runs the seeds, and adds them to t. It returns the lowest seed that failed in a new way, or nil.
-func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *trial.Failed {
+func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *nodesweep.Failure {
 	// Runs that end after an interrupt have lost their program, so they count neither as passed nor as failed.
-	s.trial.Ran = func() {
+	s.seeds.OnRun = func() {
 		if ctx.Err() == nil {
 			t.Add(SeedResult{})
 		}
 	}
-	s.trial.Tolerate = func(seed uint64, o simulation.Outcome) bool {
+	s.seeds.Tolerate = func(seed uint64, o simulation.Outcome) bool {
 		result := NewSeedResult(seed, o)
 		isKnown := result.Outcome().Given(s.config.Known, result.Failures) == tally.Known
 		if ctx.Err() != nil || !isKnown {
@@ -105,7 +105,7 @@ func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *trial.Failed {
 		limited, cancel = context.WithTimeout(ctx, s.config.Budget)
 		defer cancel()
 	}
-	counts, failed := s.trial.Run(limited)
+	counts, failed := s.seeds.Run(limited)
 
 	// The failure is the program's own only if we have not killed it. From here on, an interrupt ends only the
 	// shrinking, and the failure is still reported.
@@ -118,7 +118,7 @@ func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *trial.Failed {
 	case failed == nil:
 		t.Counts = counts
 		if ctx.Err() == nil {
-			t.NoteDeadline(s.trial.First)
+			t.NoteDeadline(s.seeds.First)
 		}
 		_ = t.Finish(ctx, nil) // it returns only the error that it is given
 	case failed.Err == nil:
@@ -132,11 +132,11 @@ func (s *UserNodeSweep) Run(ctx context.Context, t *Totals) *trial.Failed {
 }
 
 // Unchecked describes the rules that Run could not check, because the node's status lacks fields.
-func (s *UserNodeSweep) Unchecked() []string { return s.trial.Unchecked() }
+func (s *UserNodeSweep) Unchecked() []string { return s.seeds.Unchecked() }
 
 // UserNodeFailure is a failed seed after shrinking.
 type UserNodeFailure struct {
-	Failed *trial.Failed
+	Failed *nodesweep.Failure
 	Shrunk simulation.Shrunk
 	// CanBeKept is set if the plan can be run again, as [UserNodeSweep.Keep] does.
 	CanBeKept bool
@@ -145,7 +145,7 @@ type UserNodeFailure struct {
 // Shrink shrinks a failure that Run returned, whose Err must be nil. watch may set the callback of the options to follow
 // the progress, until the function that it returns is called.
 func (s *UserNodeSweep) Shrink(
-	ctx context.Context, failed *trial.Failed, watch func(context.Context, *simulation.Options) (stop func()),
+	ctx context.Context, failed *nodesweep.Failure, watch func(context.Context, *simulation.Options) (stop func()),
 ) UserNodeFailure {
 	limited, cancel := context.WithTimeout(ctx, UserNodeShrinkTime)
 	defer cancel()
@@ -155,8 +155,8 @@ func (s *UserNodeSweep) Shrink(
 	}
 
 	cancelKill := s.killAfterGrace(ctx)
-	stop := watch(limited, &s.trial.Options)
-	shrunk := s.trial.Shrink(limited, failed)
+	stop := watch(limited, &s.seeds.Options)
+	shrunk := s.seeds.Shrink(limited, failed)
 	stop()
 	wasKilled := !cancelKill()
 
@@ -195,7 +195,7 @@ func (s *UserNodeSweep) killAfterGrace(ctx context.Context) (cancelKill func() b
 
 // Keep saves the shrunk plan of f with its report, and returns the directory. An interrupt costs only the report.
 func (s *UserNodeSweep) Keep(ctx context.Context, f UserNodeFailure) (harness.Dir, error) {
-	dir, err := s.config.Save(ctx, s.config.RunName(f.Failed.Seed), f.Shrunk.Plan, s.trial.Workload)
+	dir, err := s.config.Save(ctx, s.config.RunName(f.Failed.Seed), f.Shrunk.Plan, s.seeds.Workload)
 	if errors.Is(err, context.Canceled) && !errors.Is(err, syscall.ENOSPC) {
 		return dir, nil
 	}

@@ -10,8 +10,8 @@ import (
 	"senkei/checker"
 	"senkei/harness/record/signature"
 	"senkei/internal/run/tally"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/machine"
 	"senkei/workloads"
 )
@@ -36,7 +36,7 @@ func (n panickingNode) Step(time.Duration, machine.Event) machine.Answer {
 // runUserNode runs three seeds on the node.
 func runUserNode(
 	ctx context.Context, t *testing.T, node panickingNode, p fakeProgram, known signature.Known,
-) (*UserNodeSweep, *Totals, *trial.Failed) {
+) (*UserNodeSweep, *Totals, *nodesweep.Failure) {
 	c := Config{Known: known}
 	c.Options.Node = func(machine.Start) machine.Node { return node }
 	all := Range{First: 1, Last: 3}

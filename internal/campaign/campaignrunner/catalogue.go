@@ -19,7 +19,7 @@ import (
 	"senkei/node/bugs"
 )
 
-// This file runs catalogue.Hunt for many bugs. A hunt injects one known bug into the simulated node, and
+// This file runs catalogue.Measure for many bugs. A measurement injects one known bug into the simulated node, and
 // checks whether the simulator finds it. Each bug gets a worker process of its own, because the injected bug
 // is a global setting of a process.
 

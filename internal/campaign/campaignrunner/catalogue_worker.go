@@ -35,7 +35,7 @@ func (s BugSearch) Work(out io.Writer, bug string) error {
 		order.Last = 0
 	}
 
-	result, err := catalogue.Hunt(order)
+	result, err := catalogue.Measure(order)
 	if err != nil {
 		return err
 	}

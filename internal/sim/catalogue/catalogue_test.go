@@ -33,8 +33,8 @@ func buildSenkei(t *testing.T, bug string) string {
 	return path
 }
 
-// runHunt hunts a bug with the given senkei, and returns the result.
-func runHunt(t *testing.T, senkei, bug string, flags ...string) (r Result) {
+// measure measures a bug with the given senkei, and returns the result.
+func measure(t *testing.T, senkei, bug string, flags ...string) (r Result) {
 	var errs bytes.Buffer
 	command := exec.CommandContext(t.Context(), senkei, append([]string{"bugs", "find", "--worker", bug}, flags...)...)
 	command.Stderr = &errs
@@ -51,7 +51,7 @@ func TestDirectedPlansTriggerTheirBugs(t *testing.T) {
 	for _, bug := range all {
 		require.NotEmpty(t, bug.Plan(), "%s has no plan; `senkei bugs find %s --plans node/bugs` looks for one",
 			bug.Name, bug.Name)
-		r := runHunt(t, senkei, bug.Name, "--directed")
+		r := measure(t, senkei, bug.Name, "--directed")
 		require.Equal(t, bug.FoundBy, r.Directed, "the plan of %s; `senkei bugs find %s --plans node/bugs` looks "+
 			"for another one", r.Bug, r.Bug)
 
@@ -123,11 +123,11 @@ func TestDirectedPlansPassWithoutBugs(t *testing.T) {
 func TestSingleAndAllBugBuildsAgree(t *testing.T) {
 	const bug = "commit-beyond-verified"
 	many := []string{"--seeds=1-40", "--enough=100"}
-	alone, among := runHunt(t, buildSenkei(t, bug), bug, many...), runHunt(t, buildSenkei(t, bugs.Every), bug, many...)
+	alone, among := measure(t, buildSenkei(t, bug), bug, many...), measure(t, buildSenkei(t, bugs.Every), bug, many...)
 	require.NotZero(t, alone.Digest)
 	require.Equal(t, alone.Digest, among.Digest)
 	require.Equal(t, alone.Found, among.Found)
-	require.NotEqual(t, alone.Digest, runHunt(t, buildSenkei(t, ""), bug, many...).Digest, "the bug changes nothing")
+	require.NotEqual(t, alone.Digest, measure(t, buildSenkei(t, ""), bug, many...).Digest, "the bug changes nothing")
 }
 
 func TestPageReportsEachBug(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"senkei/node/bugs"
 )
 
-// This file formats the results of Hunt: as progress lines, and as the Markdown catalogue that "make bugs"
+// This file formats the results of Measure: as progress lines, and as the Markdown catalogue that "make bugs"
 // writes.
 
 // Report is the catalogue of bugs that [Page] produces, together with its totals.

@@ -51,18 +51,18 @@ candidate votes for itself, loses power, and then votes for another candidate in
 // drawPicture reruns the failing plan p with tracing, and stores a drawing of the trace in Result.Picture. It
 // does nothing unless the bug is listed in stories, because the catalogue shows pictures only for those
 // bugs.
-func (h *hunter) drawPicture(p simulation.Plan, w workloads.Workload) {
-	i := slices.IndexFunc(stories, func(s story) bool { return s.bug == h.Bug })
+func (m *measurement) drawPicture(p simulation.Plan, w workloads.Workload) {
+	i := slices.IndexFunc(stories, func(s story) bool { return s.bug == m.Bug })
 	if i < 0 {
 		return
 	}
-	options := h.options
+	options := m.options
 	options.Trace = &sim.Trace{}
 	t := simrecord.Of(p, simulation.Run(p, w, options), options.Trace).Trace
 	if last := stories[i].last; last > 0 {
 		t.From = max(t.From, t.To-last)
 	}
-	h.result.Picture = report.Drawing(p.Nodes, t)
+	m.result.Picture = report.Drawing(p.Nodes, t)
 }
 
 // renderStories returns the Markdown for the bugs listed in stories: a heading, a paragraph and a picture

@@ -30,7 +30,7 @@ import (
 
 // This file defines "senkei sim" and its flags. The command runs one simulated cluster for each seed in a
 // range. Package sweep does the work. sweep.go prints it for the reference node, user_node.go for a
-// user's node program, and virtual.go for the programs of a Go store.
+// user's node program, and go_store.go for the programs of a Go store.
 
 // Flags holds the flags of "senkei sim". The "replay" and shrink commands share some of them.
 type Flags struct {
@@ -47,8 +47,8 @@ type Flags struct {
 	keepMax     int // how many failed seeds a worker keeps on disk
 	Limits      cli.CheckLimits
 	UserNode    userNodeFlags
-	virtual     runsetup.Options // the further settings of --system
-	virtualArgs []string         // the same as flags, for a replay command
+	setup       runsetup.Options // the further settings of --system
+	setupArgs   []string         // the same as flags, for a replay command
 
 	budget    time.Duration          // 0 is no limit
 	schedule  *runsetup.ScheduleText // of state machines; see loadSchedule
@@ -90,19 +90,19 @@ unknown.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.Known = cli.KnownFailures(cmd)
 			if f.System != "" {
-				return f.runVirtualSweep(cmd)
+				return f.runGoStore(cmd)
 			}
 			return f.runStateMachines(cmd)
 		},
 	}
 	flags := cmd.Flags()
 	f.AddCommonFlags(cmd)
-	f.addVirtualFlags(cmd)
+	f.addGoStoreFlags(cmd)
 	flags.StringVar(&f.Seeds, "seeds", "1-1000",
 		"the `RANGE` of seeds to run, such as 7 or 1-10000; with --node, the default stops after a minute; "+
-			"with SYSTEM, it is "+defaultVirtualSeeds)
+			"with SYSTEM, it is "+defaultGoStoreSeeds)
 	flags.DurationVar(&f.budget, "budget", 0, "begin no seed after this time; without --seeds, run seeds until then")
-	flags.StringVar(&f.virtual.ScheduleFile, "schedule", "",
+	flags.StringVar(&f.setup.ScheduleFile, "schedule", "",
 		"a YAML `FILE` that says which fault happens when; each seed runs it, instead of choosing faults")
 	flags.IntVar(&f.Jobs, "jobs", runtime.NumCPU(), "how many processes share the work")
 	flags.BoolVar(&f.stopAtFirst, "fail-fast", false, "stop at the first seed that fails")
@@ -154,7 +154,7 @@ func (f *Flags) runStateMachines(cmd *cobra.Command) error {
 
 // loadSchedule sets f.schedule, if --schedule was given.
 func (f *Flags) loadSchedule(cmd *cobra.Command) (err error) {
-	path := f.virtual.ScheduleFile
+	path := f.setup.ScheduleFile
 	if path == "" {
 		return nil
 	}
@@ -168,7 +168,7 @@ func (f *Flags) loadSchedule(cmd *cobra.Command) (err error) {
 	if !cmd.Flags().Changed("profile") {
 		f.Profile = sweep.ScheduleProfile
 	}
-	f.schedule, err = f.virtual.LoadSchedule()
+	f.schedule, err = f.setup.LoadSchedule()
 	return err
 }
 
@@ -274,7 +274,7 @@ func (f *Flags) Config() sweep.Config {
 	return sweep.Config{
 		Simulation: f.Simulation, Options: f.Options(), NodeCommand: f.UserNode.Command,
 		Store: f.Store, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: cli.Version,
-		Known: f.Known, NodeCount: f.UserNode.nodes, SystemArgs: f.virtualArgs, Schedule: f.schedule, Budget: f.budget,
+		Known: f.Known, NodeCount: f.UserNode.nodes, SystemArgs: f.setupArgs, Schedule: f.schedule, Budget: f.budget,
 	}
 }
 

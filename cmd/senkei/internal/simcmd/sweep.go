@@ -57,7 +57,7 @@ func (f *Flags) describeFaults() string { return "the " + f.faultSource() }
 
 // faultSource returns a phrase such as "profile mixed" or "schedule faults.yaml".
 func (f *Flags) faultSource() string {
-	if path := f.virtual.ScheduleFile; path != "" {
+	if path := f.setup.ScheduleFile; path != "" {
 		return "schedule " + textfmt.Escape(path)
 	}
 	return "profile " + scenes.Name(f.Profile)
@@ -157,7 +157,7 @@ func (f *Flags) reportSweep(cmd *cobra.Command, t *sweep.Totals, all sweep.Range
 	}
 	v.AddGroups(&t.Tally, groups)
 	cli.AddJournalCommand(cmd, v, groups)
-	v.AddSkipped(f.virtual.Skip)
+	v.AddSkipped(f.setup.Skip)
 	if designRuns > 0 && designRuns == t.Tally.Total().Violated {
 		v.Add(verdicttext.RankEssential, "If the design changed on purpose, update the design rules, "+
 			"or leave them out with --rules safety,liveness.")
@@ -222,5 +222,5 @@ func (f *Flags) endSweep(cmd *cobra.Command, t *tally.Tally, groups []tally.Grou
 	cli.RecordJUnit(cmd.Context(), tally.GroupCases(t, groups, whole, verdicttext.ExplainGroup)...)
 
 	v.Print(cli.TextOutput(cmd), cli.IsVerbose(cmd))
-	return cli.FinishTally(cmd, t, groups, f.virtual.Skip)
+	return cli.FinishTally(cmd, t, groups, f.setup.Skip)
 }

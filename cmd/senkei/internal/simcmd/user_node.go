@@ -18,8 +18,8 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/run/tally"
 	"senkei/internal/run/usage"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 	"senkei/internal/sweep"
 	"senkei/machine"
 	"senkei/machine/program"
@@ -143,7 +143,7 @@ func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 	}
 
 	runs := totals.Tally.Total().Runs
-	summary := fmt.Sprintf("%d runs of %s without a finding: %s", runs, f.describeFaults(), trial.Did(totals.Counts))
+	summary := fmt.Sprintf("%d runs of %s without a finding: %s", runs, f.describeFaults(), nodesweep.DescribeCounts(totals.Counts))
 	if len(groups) > 0 {
 		summary = fmt.Sprintf("%d runs of %s: %s", runs, f.describeFaults(), totals.Tally.Total())
 	}
@@ -159,7 +159,7 @@ func (f *Flags) runUserNode(cmd *cobra.Command, all sweep.Range) error {
 
 // reportUserNodeFailure shrinks a failure, saves it and reports it.
 func (f *Flags) reportUserNodeFailure(
-	cmd *cobra.Command, s *sweep.UserNodeSweep, failed *trial.Failed, all *tally.Tally,
+	cmd *cobra.Command, s *sweep.UserNodeSweep, failed *nodesweep.Failure, all *tally.Tally,
 ) error {
 	if failed.Err != nil {
 		return usage.Wrap(failed.Err)
@@ -172,7 +172,7 @@ func (f *Flags) reportUserNodeFailure(
 	})
 
 	bySeed := s.SeedCommand(failed.Seed).String()
-	testCase := f.junitCase(all, trial.Tell(failed, failure.Shrunk))
+	testCase := f.junitCase(all, nodesweep.Explain(failed, failure.Shrunk))
 	testCase.Message = testCase.Details[0]
 	testCase.Details = slices.Concat(testCase.Details, all.WarningLines(), []string{"Reproduce: " + bySeed})
 	cli.RecordJUnit(ctx, testCase)

@@ -12,13 +12,13 @@ import (
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/replay/recording"
+	"senkei/internal/sim/nodesweep"
 	"senkei/internal/sim/simulation"
-	"senkei/internal/sim/trial"
 )
 
 // This file holds the paragraphs of the verdict of "senkei sim --node".
 
-// addScope says which rules a valid trial has checked.
+// addScope says which rules a valid sweep has checked.
 func addScope(v *verdicttext.Text, profile simulation.Profile, unchecked []string) {
 	if profile.Judged != "" {
 		v.Add(verdicttext.RankEssential, "Checked: %s", profile.Judged)
@@ -32,8 +32,8 @@ func addScope(v *verdicttext.Text, profile simulation.Profile, unchecked []strin
 }
 
 // userNodeFailureText returns the verdict on a failed seed, without its links.
-func userNodeFailureText(status checker.Status, failed *trial.Failed, shrunk simulation.Shrunk) *verdicttext.Text {
-	headline, story, _ := strings.Cut(strings.TrimSpace(trial.Tell(failed, shrunk)), "\n")
+func userNodeFailureText(status checker.Status, failed *nodesweep.Failure, shrunk simulation.Shrunk) *verdicttext.Text {
+	headline, story, _ := strings.Cut(strings.TrimSpace(nodesweep.Explain(failed, shrunk)), "\n")
 	v := verdicttext.New(status, verdicttext.Word(status), headline)
 	if failed.Difference != nil {
 		for line := range strings.SplitSeq(story, "\n") {

@@ -27,28 +27,28 @@ import (
 
 // This file implements "senkei sim SYSTEM", which runs a Go store on virtual time, once for each seed.
 
-// defaultVirtualSeeds is the default of --seeds with --system, where a seed takes seconds and not milliseconds.
-const defaultVirtualSeeds = "1-100"
+// defaultGoStoreSeeds is the default of --seeds with --system, where a seed takes seconds and not milliseconds.
+const defaultGoStoreSeeds = "1-100"
 
-// addVirtualFlags adds the flags that only a Go store has.
-func (f *Flags) addVirtualFlags(cmd *cobra.Command) {
+// addGoStoreFlags adds the flags that only a Go store has.
+func (f *Flags) addGoStoreFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.System, "system", "", "simulate the Go programs of this store, unchanged: "+cli.GoSystems)
-	flags.StringArrayVar(&f.virtual.Set, "set", nil, runcommand.SetUsage)
-	flags.StringArrayVar(&f.virtual.NodeArgs, "node-arg", nil,
+	flags.StringArrayVar(&f.setup.Set, "set", nil, runcommand.SetUsage)
+	flags.StringArrayVar(&f.setup.NodeArgs, "node-arg", nil,
 		"with the SYSTEM node, a flag for every node; may be given several times")
-	flags.DurationVar((*time.Duration)(&f.virtual.Time), "time", 0,
+	flags.DurationVar((*time.Duration)(&f.setup.Time), "time", 0,
 		"with SYSTEM, the virtual time of each run; 0 leaves it to the seed")
 	flags.StringVar(&f.cover, "cover", "",
 		"with SYSTEM, write a Go coverage profile of all seeds to this `FILE`, and list the largest functions that none entered")
-	runcommand.AddSkipFlag(flags, &f.virtual)
+	runcommand.AddSkipFlag(flags, &f.setup)
 	runcommand.AddDiskFlag(flags, &f.Disk)
-	flags.Float64Var(&f.virtual.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
+	flags.Float64Var(&f.setup.Rate, "rate", 0, "with SYSTEM, the operations per second; 0 leaves it to the seed")
 }
 
-// planVirtualSweep validates the flags, and returns the store and its sweep. It prints the notes on a schedule.
-func (f *Flags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems.System, seedsearch.Sweep, error) {
-	flags, setup := cmd.Flags(), f.virtual
+// planGoStoreSweep validates the flags, and returns the store and its sweep. It prints the notes on a schedule.
+func (f *Flags) planGoStoreSweep(cmd *cobra.Command, seeds sweep.Range) (systems.System, seedsearch.Sweep, error) {
+	flags, setup := cmd.Flags(), f.setup
 	hasSchedule := setup.ScheduleFile != ""
 	var err error
 	switch {
@@ -87,28 +87,28 @@ func (f *Flags) planVirtualSweep(cmd *cobra.Command, seeds sweep.Range) (systems
 	if err == nil && f.worker < 0 {
 		printNotes(cmd.ErrOrStderr(), notes)
 	}
-	f.virtual.Skip, f.Workload = w.Setup.Skip, w.Setup.Workload
+	f.setup.Skip, f.Workload = w.Setup.Skip, w.Setup.Workload
 	return sys, w, err
 }
 
-// runVirtualSweep runs the seeds, and prints their tally. A worker of a campaign runs only its share of them, and prints
+// runGoStore runs the seeds, and prints their tally. A worker of a campaign runs only its share of them, and prints
 // each result as JSON.
-func (f *Flags) runVirtualSweep(cmd *cobra.Command) error {
+func (f *Flags) runGoStore(cmd *cobra.Command) error {
 	ctx, errs := cmd.Context(), cmd.ErrOrStderr()
 	if !cmd.Flags().Changed("seeds") {
-		f.Seeds = defaultVirtualSeeds
+		f.Seeds = defaultGoStoreSeeds
 	}
 	seeds, err := f.seedRange(cmd)
 	if err != nil {
 		return err
 	}
-	sys, w, err := f.planVirtualSweep(cmd, seeds)
+	sys, w, err := f.planGoStoreSweep(cmd, seeds)
 	if err != nil {
 		return err
 	}
-	f.virtualArgs = cli.GivenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip", "--schedule")
+	f.setupArgs = cli.GivenFlags(cmd, "--set", "--node-arg", "--time", "--rate", "--nodes", "--skip", "--schedule")
 	if f.Workload == workloads.Register().Name { // f.Args leaves it out
-		f.virtualArgs = append(f.virtualArgs, cli.GivenFlags(cmd, "--workload")...)
+		f.setupArgs = append(f.setupArgs, cli.GivenFlags(cmd, "--workload")...)
 	}
 	loop := &experiment.Loop{Jobs: f.Jobs}
 	if f.worker >= 0 {
@@ -134,12 +134,12 @@ func (f *Flags) runVirtualSweep(cmd *cobra.Command) error {
 
 	if f.worker >= 0 {
 		out := json.NewEncoder(cmd.OutOrStdout())
-		return f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
+		return f.Config().RunGoStore(ctx, loop, sys, w, func(r sweep.SeedResult) error { return out.Encode(r) })
 	}
 	names := strings.Join(append([]string{f.Workload}, w.OtherWorkloads...), " or ")
 	subject := fmt.Sprintf("%s, %s, workload %s, %s", sys.Name, f.faultSource(), names, textfmt.Count(f.Jobs, "job"))
 	t, stop := f.beginSweep(cmd, seeds, subject)
-	err = f.Config().WorkVirtual(ctx, loop, sys, w, func(r sweep.SeedResult) error {
+	err = f.Config().RunGoStore(ctx, loop, sys, w, func(r sweep.SeedResult) error {
 		t.Add(r)
 		return nil
 	})

@@ -1,4 +1,4 @@
-package trial
+package nodesweep
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"senkei/nemesis"
 )
 
-// This file turns a failed seed into a report for the user: Trial.Shrink reduces the plan, and Tell describes
+// This file turns a failed seed into a report for the user: Sweep.Shrink reduces the plan, and Explain describes
 // the result.
 
 // shrinkRuns bounds the number of runs spent on shrinking a failed plan.
@@ -29,11 +29,11 @@ const (
 const planSentencesMax = 20
 
 // Shrink searches for a smaller plan that fails like f. A nondeterministic failure is not shrunk.
-func (t *Trial) Shrink(ctx context.Context, f *Failed) simulation.Shrunk {
+func (s *Sweep) Shrink(ctx context.Context, f *Failure) simulation.Shrunk {
 	if f.Difference != nil {
 		return simulation.Shrunk{Plan: f.Plan, Outcome: f.Outcome}
 	}
-	o := t.Options
+	o := s.Options
 	o.ShrinkRuns = shrinkRuns
 	plan := f.Plan
 	if f.hasCrashed() {
@@ -44,7 +44,7 @@ func (t *Trial) Shrink(ctx context.Context, f *Failed) simulation.Shrunk {
 			o.ShrinkRuns = 1
 		}
 	}
-	shrunk, again := simulation.Shrink(ctx, plan, t.Workload, o)
+	shrunk, again := simulation.Shrink(ctx, plan, s.Workload, o)
 	if !again { // the failure did not repeat; it may depend on the host
 		return simulation.Shrunk{Plan: f.Plan, Outcome: f.Outcome, Runs: shrunk.Runs}
 	}
@@ -53,7 +53,7 @@ func (t *Trial) Shrink(ctx context.Context, f *Failed) simulation.Shrunk {
 
 // hasCrashed reports whether a node crashed, hung, flooded the network, or violated the protocol by which it
 // talks to Senkei.
-func (f Failed) hasCrashed() bool { return f.Outcome.Class == "panic" || f.Outcome.Class == "flood" }
+func (f Failure) hasCrashed() bool { return f.Outcome.Class == "panic" || f.Outcome.Class == "flood" }
 
 // truncatePlan returns the part of p that starts before end.
 func truncatePlan(p simulation.Plan, end time.Duration) simulation.Plan {
@@ -68,9 +68,9 @@ func truncatePlan(p simulation.Plan, end time.Duration) simulation.Plan {
 	return p
 }
 
-// Tell returns a report for the user. The report describes the failure f, followed by the steps of the shrunk
-// plan. s is the result of Trial.Shrink for f.
-func Tell(f *Failed, s simulation.Shrunk) string {
+// Explain returns a report for the user. The report describes the failure f, followed by the steps of the shrunk
+// plan. s is the result of Sweep.Shrink for f.
+func Explain(f *Failure, s simulation.Shrunk) string {
 	var b strings.Builder
 	switch {
 	case f.Err != nil:

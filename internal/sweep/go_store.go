@@ -13,18 +13,18 @@ import (
 	"senkei/internal/sweep/seedsearch"
 )
 
-// WorkVirtual runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
+// RunGoStore runs the seeds of a Go store, and passes each result to add. It saves the first c.KeepMax failures of
 // each signature.
-func (c Config) WorkVirtual(
+func (c Config) RunGoStore(
 	ctx context.Context, loop *experiment.Loop, sys systems.System, w seedsearch.Sweep, add func(SeedResult) error,
 ) error {
 	var examples tally.Examples
 	return w.Run(ctx, loop, sys, func(r *seedsearch.SeedRun) error {
-		result := virtualResult(r)
+		result := goStoreResult(r)
 		var saveErr error
 		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
 			err := loop.Runner.Keep(ctx, r.Run)
-			result = virtualResult(r) // keeping a run reviews it, which may change its result
+			result = goStoreResult(r) // keeping a run reviews it, which may change its result
 			saveErr = result.noteSaveError(err)
 		}
 		if w.Setup.ScheduleFile != "" { // a profile draws more faults than a run can take
@@ -44,8 +44,8 @@ func (c Config) WorkVirtual(
 	})
 }
 
-// virtualResult summarizes the run of a seed.
-func virtualResult(r *seedsearch.SeedRun) SeedResult {
+// goStoreResult summarizes the run of a seed.
+func goStoreResult(r *seedsearch.SeedRun) SeedResult {
 	result := SeedResult{Seed: r.Seed, Doubts: r.Doubts, Untested: r.Untested, Counts: simulation.Counts{
 		Operations: r.Result.Counts.Total(), OK: r.Result.Counts.OK, Leaders: r.Result.Leaders, Faults: r.Result.Faults,
 	}}

@@ -15,7 +15,7 @@ import (
 	"senkei/workloads"
 )
 
-// An Order holds the parameters of [Hunt]: which bug to inject, which seeds to try, and when to stop searching.
+// An Order holds the parameters of [Measure]: which bug to inject, which seeds to try, and when to stop searching.
 type Order struct {
 	Bug         string        `json:"bug"`
 	First, Last uint64        // inclusive seed range; a Last of 0 runs no seeds
@@ -26,7 +26,7 @@ type Order struct {
 	CPU func() time.Duration `json:"-"`
 }
 
-// Result is the outcome of hunting one bug.
+// Result is the outcome of measuring one bug.
 type Result struct {
 	Bug string `json:"bug"`
 	// Directed is the result of the bug's directed test, a saved test plan that is designed to trigger the bug.
@@ -34,7 +34,7 @@ type Result struct {
 	// the plan passed.
 	Directed string              `json:"directed"`
 	Plan     *simulation.Failure `json:"plan,omitempty"`    // the plan that triggers the bug, or nil
-	New      bool                `json:"new,omitempty"`     // whether this hunt derived Plan
+	New      bool                `json:"new,omitempty"`     // whether this measurement derived Plan
 	Picture  string              `json:"picture,omitempty"` // SVG of the plan's trace, for bugs that have a story
 
 	Runs   int            `json:"runs"`
@@ -59,7 +59,7 @@ type Result struct {
 	// runs that execute the buggy code are repeated.
 	Changed int `json:"changed"`
 
-	Took time.Duration `json:"took"` // processor time of the whole hunt
+	Took time.Duration `json:"took"` // processor time of the whole measurement
 }
 
 // Total returns the sum of the counts in a map such as Result.Found.
@@ -70,8 +70,8 @@ func Total(runs map[string]int) (n int) {
 	return n
 }
 
-// hunter holds the state of one call of [Hunt].
-type hunter struct {
+// measurement holds the state of one call of [Measure].
+type measurement struct {
 	Order
 	bug     bugs.Bug
 	number  int
@@ -84,53 +84,53 @@ type hunter struct {
 // checker gives up on reaching this limit. Ordinary histories need far less.
 const checkerMemoryBytes = 32 << 20
 
-// Hunt injects one bug into the simulated node, and tests whether the simulator finds it. It first runs the
+// Measure injects one bug into the simulated node, and tests whether the simulator finds it. It first runs the
 // saved test plan that is designed to trigger the bug. It then runs one randomly generated test for each seed
 // from o.First to o.Last.
 //
-// The active bug is global to the process, so calls of Hunt must not run concurrently.
-func Hunt(o Order) (Result, error) {
-	h := &hunter{
+// The active bug is global to the process, so calls of Measure must not run concurrently.
+func Measure(o Order) (Result, error) {
+	m := &measurement{
 		Order: o, plans: Mixed, options: simulation.Options{Limits: checker.Limits{MemoryBytes: checkerMemoryBytes}},
 		result: Result{Bug: o.Bug, Found: map[string]int{}, Blind: map[string]int{}},
 	}
 	var err error
-	h.bug, err = bugs.Get(o.Bug)
+	m.bug, err = bugs.Get(o.Bug)
 	if err != nil {
-		return h.result, err
+		return m.result, err
 	}
-	h.number, err = bugs.Number(o.Bug)
+	m.number, err = bugs.Number(o.Bug)
 	if err != nil {
-		return h.result, err
+		return m.result, err
 	}
 	if o.Corpus != "" {
 		corpus, err := simulation.ReadCorpus(o.Corpus)
 		if err != nil {
-			return h.result, err
+			return m.result, err
 		}
-		h.plans = corpus.Among(Mixed)
+		m.plans = corpus.Among(Mixed)
 	}
-	if h.CPU == nil {
-		h.CPU = func() time.Duration { return 0 }
+	if m.CPU == nil {
+		m.CPU = func() time.Duration { return 0 }
 	}
-	began := h.CPU()
-	if err := h.runSavedPlan(); err != nil {
-		return h.result, err
+	began := m.CPU()
+	if err := m.runSavedPlan(); err != nil {
+		return m.result, err
 	}
-	if h.needsPlan() && h.result.Plan != nil {
-		if err := h.reseed(); err != nil {
-			return h.result, err
+	if m.needsPlan() && m.result.Plan != nil {
+		if err := m.reseed(); err != nil {
+			return m.result, err
 		}
 	}
-	failing, err := h.search()
+	failing, err := m.search()
 	if err == nil {
-		err = h.searchBlackBox()
+		err = m.searchBlackBox()
 	}
-	if err == nil && h.needsPlan() && failing != nil {
-		h.shrink(failing.Plan, failing.Workload)
+	if err == nil && m.needsPlan() && failing != nil {
+		m.shrink(failing.Plan, failing.Workload)
 	}
-	h.result.Took = h.CPU() - began
-	return h.result, err
+	m.result.Took = m.CPU() - began
+	return m.result, err
 }
 
 // Directed loads a bug's directed test, which is a saved test plan that is designed to trigger the bug. It
@@ -148,8 +148,8 @@ func Directed(bug bugs.Bug) (*simulation.Failure, error) {
 }
 
 // runSavedPlan runs the saved test plan that should trigger the bug. It runs it once, as "senkei replay" does.
-func (h *hunter) runSavedPlan() error {
-	given, err := Directed(h.bug)
+func (m *measurement) runSavedPlan() error {
+	given, err := Directed(m.bug)
 	if err != nil || given == nil {
 		return err
 	}
@@ -158,23 +158,23 @@ func (h *hunter) runSavedPlan() error {
 		return err
 	}
 
-	chosen.Put(h.number)
-	r := &h.result
+	chosen.Put(m.number)
+	r := &m.result
 	r.Plan = given
-	r.Directed = simulation.Run(given.Plan, w, h.options).Class
-	if r.Directed == h.bug.FoundBy {
-		h.drawPicture(given.Plan, w)
+	r.Directed = simulation.Run(given.Plan, w, m.options).Class
+	if r.Directed == m.bug.FoundBy {
+		m.drawPicture(given.Plan, w)
 	}
 	return nil
 }
 
-// reseedsMax is how many other seeds hunter.reseed tries.
+// reseedsMax is how many other seeds measurement.reseed tries.
 const reseedsMax = 50
 
 // reseed looks for another seed with which the saved plan triggers the bug, and makes that the new plan. A change to the
 // node's code shifts the simulation's random choices, but often leaves the plan itself as good as it was.
-func (h *hunter) reseed() error {
-	p := h.result.Plan.Plan
+func (m *measurement) reseed() error {
+	p := m.result.Plan.Plan
 	w, err := workloads.Named(p.Workload)
 	if err != nil {
 		return err
@@ -182,9 +182,9 @@ func (h *hunter) reseed() error {
 
 	for range reseedsMax {
 		p.Seed++
-		if o := simulation.Run(p, w, h.options); o.Class == h.bug.FoundBy {
-			h.replacePlan(p, o)
-			h.drawPicture(p, w)
+		if o := simulation.Run(p, w, m.options); o.Class == m.bug.FoundBy {
+			m.replacePlan(p, o)
+			m.drawPicture(p, w)
 			break
 		}
 	}
@@ -192,14 +192,14 @@ func (h *hunter) reseed() error {
 }
 
 // needsPlan reports whether the order asks for a new plan, and none has triggered the bug so far.
-func (h *hunter) needsPlan() bool { return h.Shrink > 0 && h.result.Directed != h.bug.FoundBy }
+func (m *measurement) needsPlan() bool { return m.Shrink > 0 && m.result.Directed != m.bug.FoundBy }
 
 // replacePlan makes p, which had the outcome o, the new way to trigger the bug.
-func (h *hunter) replacePlan(p simulation.Plan, o simulation.Outcome) {
-	failure := simulation.NewFailure(p, o, h.Bug, "")
-	failure.Replay = cmdline.Senkei("replay", "node/bugs/"+h.Bug+".json").String()
+func (m *measurement) replacePlan(p simulation.Plan, o simulation.Outcome) {
+	failure := simulation.NewFailure(p, o, m.Bug, "")
+	failure.Replay = cmdline.Senkei("replay", "node/bugs/"+m.Bug+".json").String()
 
-	r := &h.result
+	r := &m.result
 	r.Plan, r.New = &failure, true
 	r.Directed = o.Class
 }
@@ -208,11 +208,11 @@ func (h *hunter) replacePlan(p simulation.Plan, o simulation.Outcome) {
 //
 // It returns the shortest run that produced the expected class of failure (Bug.FoundBy), or nil if none did.
 // A run's length is its number of simulator events.
-func (h *hunter) search() (shortest *seedloop.Run, err error) {
-	if h.Enough <= 0 {
+func (m *measurement) search() (shortest *seedloop.Run, err error) {
+	if m.Enough <= 0 {
 		return nil, nil
 	}
-	began, r := h.CPU(), &h.result
+	began, r := m.CPU(), &m.result
 	record := func(run *seedloop.Run) error {
 		o := run.Outcome
 		r.Runs++
@@ -224,25 +224,25 @@ func (h *hunter) search() (shortest *seedloop.Run, err error) {
 			r.Blind[o.Blind]++
 		}
 		if o.Class == "" || o.Class == simulation.ClassUnknown { // an unknown verdict is not a find
-			h.compareWithoutBug(run.Plan, run.Workload, o.Hash)
+			m.compareWithoutBug(run.Plan, run.Workload, o.Hash)
 			return nil
 		}
 		if len(r.Found) == 0 {
-			r.First, r.CPU = run.Seed, h.CPU()-began
+			r.First, r.CPU = run.Seed, m.CPU()-began
 		}
 		r.Found[o.Class]++
 		isShorter := shortest == nil || o.Counts.Events < shortest.Outcome.Counts.Events
-		if o.Class == h.bug.FoundBy && isShorter {
+		if o.Class == m.bug.FoundBy && isShorter {
 			shortest = run
 		}
-		if Total(r.Found) >= h.Enough {
+		if Total(r.Found) >= m.Enough {
 			return seedloop.ErrStop
 		}
 		return nil
 	}
 	err = seedloop.Runner{
-		First: h.First, Last: h.Last, Source: h.plans, Options: h.options,
-		Before: func(*seedloop.Run) { chosen.Put(h.number) }, // compareWithoutBug turns the bug off
+		First: m.First, Last: m.Last, Source: m.plans, Options: m.options,
+		Before: func(*seedloop.Run) { chosen.Put(m.number) }, // compareWithoutBug turns the bug off
 		After:  record,
 	}.Run(context.Background())
 	return shortest, err
@@ -252,17 +252,17 @@ func (h *hunter) search() (shortest *seedloop.Run, err error) {
 // nodes' internal state. If an earlier run already failed in a way that is visible from outside, there is
 // nothing to do. Otherwise searchBlackBox runs the remaining seeds with the checks of internal invariants
 // turned off, until one of them fails.
-func (h *hunter) searchBlackBox() error {
-	r := &h.result
+func (m *measurement) searchBlackBox() error {
+	r := &m.result
 	r.BlindRuns = r.Runs
-	chosen.Put(h.number)
-	blind := h.options
+	chosen.Put(m.number)
+	blind := m.options
 	blind.Blind = true
 	if len(r.Blind) > 0 {
 		return nil
 	}
 	return seedloop.Runner{
-		First: h.First + uint64(r.Runs), Last: h.Last, Source: h.plans, Options: blind,
+		First: m.First + uint64(r.Runs), Last: m.Last, Source: m.plans, Options: blind,
 		After: func(run *seedloop.Run) error {
 			r.BlindRuns++
 			if run.Outcome.Blind == "" {
@@ -281,31 +281,31 @@ const comparedMax = 10
 // compareWithoutBug checks whether the injected bug had any effect on a run that passed. It repeats the run
 // with the bug turned off, and increments Result.Changed if the two runs differ. hash is the fingerprint of
 // the original run's events.
-func (h *hunter) compareWithoutBug(p simulation.Plan, w workloads.Workload, hash uint64) {
-	r := &h.result
+func (m *measurement) compareWithoutBug(p simulation.Plan, w workloads.Workload, hash uint64) {
+	r := &m.result
 	// We make this comparison in order to explain why the bug went undetected. There is nothing to explain if an
 	// earlier run has detected the bug, and nothing to compare if this run never executed the buggy code.
 	if len(r.Found) > 0 || !chosen.Reached() || r.Called > comparedMax {
 		return
 	}
 	chosen.Put(0)
-	if simulation.Run(p, w, h.options).Hash != hash {
+	if simulation.Run(p, w, m.options).Hash != hash {
 		r.Changed++
 	}
 }
 
-// shrinkRuns limits how many runs hunter.shrink may use.
+// shrinkRuns limits how many runs measurement.shrink may use.
 const shrinkRuns = 3000
 
 // shrink reduces the failing plan p to a small one. The small plan goes into Result.Plan, as the new way to
 // trigger the bug.
-func (h *hunter) shrink(p simulation.Plan, w workloads.Workload) {
-	ctx, cancel := context.WithTimeout(context.Background(), h.Shrink)
+func (m *measurement) shrink(p simulation.Plan, w workloads.Workload) {
+	ctx, cancel := context.WithTimeout(context.Background(), m.Shrink)
 	defer cancel()
-	chosen.Put(h.number)
-	h.options.ShrinkRuns, h.options.StopAtFirst = shrinkRuns, true
-	small, fails := simulation.Shrink(ctx, p, w, h.options)
+	chosen.Put(m.number)
+	m.options.ShrinkRuns, m.options.StopAtFirst = shrinkRuns, true
+	small, fails := simulation.Shrink(ctx, p, w, m.options)
 	if fails {
-		h.replacePlan(small.Plan, small.Outcome)
+		m.replacePlan(small.Plan, small.Outcome)
 	}
 }

@@ -1,4 +1,4 @@
-package trial
+package nodesweep
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 )
 
 // This file tells a user which of Raft's rules went unchecked. A rule can be checked only if the user's node reports
-// the status fields that the rule needs, so a trial records which fields the node ever reported.
+// the status fields that the rule needs, so a sweep records which fields the node ever reported.
 
 // Some rules of Raft can be checked only if the user's node reports certain parts of its state. To tell the user
 // which rules went unchecked, we keep track of what we have seen in the runs.
@@ -59,11 +59,11 @@ var requirements = []struct {
 
 // Unchecked lists the rules of Raft that the latest call of Run could not check. Each line also names the status fields
 // that the node must report for the rule to be checked.
-func (t *Trial) Unchecked() []string {
-	if t.coverage == nil {
+func (s *Sweep) Unchecked() []string {
+	if s.coverage == nil {
 		return nil
 	}
-	seen := t.coverage.seen.Load()
+	seen := s.coverage.seen.Load()
 	var lines []string
 	for _, r := range requirements {
 		if seen&r.when == r.when && seen&r.needs != r.needs {
@@ -73,7 +73,7 @@ func (t *Trial) Unchecked() []string {
 	return lines
 }
 
-// coverage collects the facts that [Trial.Unchecked] needs to list the rules of Raft that went unchecked. For
+// coverage collects the facts that [Sweep.Unchecked] needs to list the rules of Raft that went unchecked. For
 // example, if the user's node never reported its log in any run, the rules about logs were not checked. A
 // coverage is safe for concurrent use.
 type coverage struct{ seen atomic.Uint32 }

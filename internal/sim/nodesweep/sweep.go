@@ -1,9 +1,9 @@
-// Package trial runs a seed sweep on a user's node, and reports the lowest seed that fails. "senkei sim --node" and
+// Package nodesweep runs a seed sweep on a user's node, and reports the lowest seed that fails. "senkei sim --node" and
 // package simtest use it.
 //
-// Fill in a Trial and call its Run method. On a failure, Trial.Shrink reduces the plan, and the function Tell describes
-// the failure. Trial.Unchecked lists the rules that could not be checked because the node's status lacks fields.
-package trial
+// Fill in a Sweep and call its Run method. On a failure, Sweep.Shrink reduces the plan, and the function Explain describes
+// the failure. Sweep.Unchecked lists the rules that could not be checked because the node's status lacks fields.
+package nodesweep
 
 import (
 	"cmp"
@@ -18,15 +18,15 @@ import (
 	"senkei/workloads"
 )
 
-// Trial runs a user's node on a range of seeds. The exported fields configure it.
-type Trial struct {
+// Sweep runs a user's node on a range of seeds. The exported fields configure it.
+type Sweep struct {
 	Options     simulation.Options // Node must be set
 	Workload    workloads.Workload
 	Profiles    []simulation.Profile // used in rotation; each must come from Profile.ForOwn
 	First, Last uint64               // range of seeds, inclusive
 	Jobs        int                  // concurrent runs; 0 means GOMAXPROCS
-	Ran         func()               // called after each run, never concurrently; may be nil
-	// Tolerate, if set, is called after Ran for a run that failed. The trial goes on if it returns true.
+	OnRun       func()               // called after each run, never concurrently; may be nil
+	// Tolerate, if set, is called after OnRun for a run that failed. The sweep goes on if it returns true.
 	Tolerate func(seed uint64, o simulation.Outcome) bool
 	// Adapt, if set, changes each plan that a profile has generated. It is called concurrently.
 	Adapt func(*simulation.Plan) error
@@ -37,8 +37,8 @@ type Trial struct {
 // One in 25 passing seeds is run twice, to check that the node is deterministic.
 const rerunEvery = 25
 
-// Failed describes a failed seed.
-type Failed struct {
+// Failure describes a failed seed.
+type Failure struct {
 	Seed       uint64
 	Plan       simulation.Plan
 	Outcome    simulation.Outcome
@@ -47,7 +47,7 @@ type Failed struct {
 }
 
 // Class returns the kind of failure, such as "linearizability" or "panic".
-func (f Failed) Class() string {
+func (f Failure) Class() string {
 	switch {
 	case f.Err != nil:
 		return "plan"
@@ -59,7 +59,7 @@ func (f Failed) Class() string {
 }
 
 // Text describes the failure.
-func (f Failed) Text() string {
+func (f Failure) Text() string {
 	switch {
 	case f.Err != nil:
 		return f.Err.Error()
@@ -71,36 +71,36 @@ func (f Failed) Text() string {
 }
 
 // Plan generates the plan for a seed.
-func (t *Trial) Plan(seed uint64) (simulation.Plan, error) {
-	p, err := simulation.MakePlan(seed, t.Profiles[seed%uint64(len(t.Profiles))], t.Workload)
-	if err == nil && t.Adapt != nil {
-		err = t.Adapt(&p)
+func (s *Sweep) Plan(seed uint64) (simulation.Plan, error) {
+	p, err := simulation.MakePlan(seed, s.Profiles[seed%uint64(len(s.Profiles))], s.Workload)
+	if err == nil && s.Adapt != nil {
+		err = s.Adapt(&p)
 	}
 	return p, err
 }
 
-// Run runs the trial's seeds. It returns the counts summed over all runs, and the failure with the lowest
+// Run runs the sweep's seeds. It returns the counts summed over all runs, and the failure with the lowest
 // seed, or nil if none failed. Once a seed has failed, no higher seed starts. If ctx ends, the remaining
 // seeds are skipped.
-func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
+func (s *Sweep) Run(ctx context.Context) (simulation.Counts, *Failure) {
 	var (
-		mu     sync.Mutex // guards the two results, and serializes t.Ran
+		mu     sync.Mutex // guards the two results, and serializes s.OnRun
 		counts simulation.Counts
-		lowest *Failed
+		lowest *Failure
 	)
-	record := func(result Failed) error {
+	record := func(result Failure) error {
 		mu.Lock()
 		defer mu.Unlock()
 		counts.Add(result.Outcome.Counts)
-		if t.Ran != nil {
-			t.Ran()
+		if s.OnRun != nil {
+			s.OnRun()
 		}
 		if result.Class() == "" {
 			return nil
 		}
 
 		isRepeatable := result.Err == nil && result.Difference == nil
-		if isRepeatable && t.Tolerate != nil && t.Tolerate(result.Seed, result.Outcome) {
+		if isRepeatable && s.Tolerate != nil && s.Tolerate(result.Seed, result.Outcome) {
 			return nil
 		}
 
@@ -111,21 +111,21 @@ func (t *Trial) Run(ctx context.Context) (simulation.Counts, *Failed) {
 		return seedloop.ErrStop
 	}
 
-	t.coverage = &coverage{}
+	s.coverage = &coverage{}
 	runner := seedloop.Runner{
-		First: t.First, Last: t.Last, Jobs: cmp.Or(t.Jobs, runtime.GOMAXPROCS(0)), Options: t.Options,
+		First: s.First, Last: s.Last, Jobs: cmp.Or(s.Jobs, runtime.GOMAXPROCS(0)), Options: s.Options,
 		Source: func(seed uint64) (simulation.Plan, workloads.Workload, error) {
-			p, err := t.Plan(seed)
+			p, err := s.Plan(seed)
 			if err != nil {
-				return p, t.Workload, record(Failed{Seed: seed, Plan: p, Err: err})
+				return p, s.Workload, record(Failure{Seed: seed, Plan: p, Err: err})
 			}
-			return p, t.Workload, nil
+			return p, s.Workload, nil
 		},
-		Before: func(run *seedloop.Run) { run.Options.Node = t.coverage.observe(run.Plan, run.Options.Node) },
+		Before: func(run *seedloop.Run) { run.Options.Node = s.coverage.observe(run.Plan, run.Options.Node) },
 		After: func(run *seedloop.Run) error {
-			result := Failed{Seed: run.Seed, Plan: run.Plan, Outcome: run.Outcome}
+			result := Failure{Seed: run.Seed, Plan: run.Plan, Outcome: run.Outcome}
 			if needsRerun(run) {
-				result.Difference = simulation.Repeats(run.Plan, t.Workload, t.Options)
+				result.Difference = simulation.Repeats(run.Plan, s.Workload, s.Options)
 			}
 			return record(result)
 		},
@@ -143,16 +143,11 @@ func needsRerun(run *seedloop.Run) bool {
 	return run.Outcome.Class != "" || run.Seed%rerunEvery == 1
 }
 
-// Faults returns the total number of faults of all kinds in c.
-func Faults(c simulation.Counts) (sum int) {
+// DescribeCounts returns a one-line summary of the counts, such as "80 operations, 75 of them answered, under 6 faults".
+func DescribeCounts(c simulation.Counts) string {
+	faults := 0
 	for _, n := range c.Faults {
-		sum += n
+		faults += n
 	}
-	return sum
-}
-
-// Did returns a one-line summary of the counts, such as "80 operations, 75 of them answered, under 6 faults".
-func Did(c simulation.Counts) string {
-	return fmt.Sprintf("%d operations, %d of them answered, under %s", c.Operations, c.OK,
-		textfmt.Count(Faults(c), "fault"))
+	return fmt.Sprintf("%d operations, %d of them answered, under %s", c.Operations, c.OK, textfmt.Count(faults, "fault"))
 }
