@@ -29,7 +29,7 @@ type coverage struct {
 
 func (coverage) Name() string { return "coverage" }
 
-func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) Verdict {
+func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) Verdict {
 	seen := coverageTally{
 		succeeded: map[history.Func]bool{}, failed: map[history.Func]history.Op{}, faultKinds: map[string]bool{},
 	}
@@ -43,7 +43,7 @@ func (c coverage) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 	if len(missing) == 0 {
 		return Verdict{Property: c.Name(), Status: Valid}
 	}
-	v := Verdict{Property: c.Name(), Kind: ThinEvidence, Summary: NothingProved, Reason: strings.Join(missing, "; ")}
+	v := Verdict{Property: c.Name(), Kind: InsufficientCoverage, Summary: SummaryUnknown, Reason: strings.Join(missing, "; ")}
 	if seen.lacksOverlap() {
 		v.Remedy = MoreOverlap
 	}
@@ -78,7 +78,7 @@ type coverageTally struct {
 }
 
 // add updates the tally with the operations of one key.
-func (t *coverageTally) add(ops []history.Op, faults []history.Span) {
+func (t *coverageTally) add(ops []history.Op, faults []history.FaultInterval) {
 	end := -1
 	for i := range ops {
 		op := &ops[i]
@@ -107,7 +107,7 @@ func (t coverageTally) lacksOverlap() bool { return !t.overlap && len(t.succeede
 
 // overlapsFault reports whether op was open while the fault f was active. An operation of unknown outcome may take
 // effect at any time, but here it counts as open only until its client gives up.
-func overlapsFault(op history.Op, f history.Span) bool {
+func overlapsFault(op history.Op, f history.FaultInterval) bool {
 	f = f.Certain()
 	gaveUpBefore := op.Complete == history.Never && op.Ended() && op.End < f.Start
 	return op.Invoke <= f.To && op.Complete >= f.From && !gaveUpBefore
@@ -115,7 +115,7 @@ func overlapsFault(op history.Op, f history.Span) bool {
 
 // missing returns a phrase for each coverage requirement that is not met, such as "no write
 // succeeded". "seen" summarizes the operations scanned so far.
-func (c coverage) missing(seen coverageTally, faults []history.Span) []string {
+func (c coverage) missing(seen coverageTally, faults []history.FaultInterval) []string {
 	if !seen.any {
 		return []string{"no operation at all"}
 	}
@@ -133,7 +133,7 @@ func (c coverage) missing(seen coverageTally, faults []history.Span) []string {
 	for _, kind := range c.faults {
 		switch {
 		case seen.faultKinds[kind]:
-		case slices.ContainsFunc(faults, func(f history.Span) bool { return f.Kind == kind }):
+		case slices.ContainsFunc(faults, func(f history.FaultInterval) bool { return f.Kind == kind }):
 			missing = append(missing, fmt.Sprintf("no operation ran during the %s fault", kind))
 		default:
 			missing = append(missing, fmt.Sprintf("no %s fault took effect", kind))

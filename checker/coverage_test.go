@@ -27,11 +27,11 @@ func TestCoverageGapIsUnknown(t *testing.T) {
 	failed.Err = "connection refused"
 	givenUp := unknown
 	givenUp.Start, givenUp.End = time.Second, 2*time.Second
-	pause := []history.Span{{Kind: "pause", From: 2, To: 6}}
+	pause := []history.FaultInterval{{Kind: "pause", From: 2, To: 6}}
 	for _, c := range []struct {
 		name   string
 		ops    []history.Op
-		faults []history.Span
+		faults []history.FaultInterval
 		want   string // empty for a valid run
 	}{
 		{"everything there", []history.Op{op(history.Read, "x", 0, 3), op(history.CAS, "x", 1, 4)}, pause, ""},
@@ -43,7 +43,7 @@ func TestCoverageGapIsUnknown(t *testing.T) {
 			"no operation ran during the pause fault"},
 		{"a fault that began after the client had given up",
 			[]history.Op{op(history.Read, "x", 10, 13), op(history.CAS, "x", 11, 14), givenUp},
-			[]history.Span{{Kind: "pause", From: 5, To: 9, Start: 3 * time.Second}},
+			[]history.FaultInterval{{Kind: "pause", From: 5, To: 9, Start: 3 * time.Second}},
 			"no operation ran during the pause fault"},
 		{"a cas that was only refused", []history.Op{op(history.Read, "x", 0, 3), refused}, pause, "no cas succeeded"},
 		{"a cas that failed", []history.Op{op(history.Read, "x", 0, 3), failed}, pause,
@@ -64,7 +64,7 @@ func TestCoverageGapIsUnknown(t *testing.T) {
 			v := checker.Coverage([]history.Func{history.Read, history.CAS}, []string{"pause"}).
 				Check(t.Context(), history.History{Ops: c.ops, Faults: c.faults}, checker.Limits{})
 			if c.name == "empty" || c.want != "" {
-				want := checker.Verdict{Property: "coverage", Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: c.want}
+				want := checker.Verdict{Property: "coverage", Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown, Reason: c.want}
 				if strings.Contains(c.want, "overlapped") {
 					want.Remedy = checker.MoreOverlap
 				}

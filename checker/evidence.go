@@ -89,7 +89,7 @@ type Core struct {
 	// first completion in Ops, whichever is earlier.
 	//
 	// Faults that are known to have hit only uninvolved nodes are left out.
-	Faults []history.Span `json:"faults"`
+	Faults []history.FaultInterval `json:"faults"`
 	// Loss is set if the violation is the loss of a known write. Culprit may then be a much later read.
 	Loss *Loss `json:"loss,omitempty"`
 	// Picture holds the operations that reports show. If it is nil, they show those of Loss, or else Ops, Named and

@@ -26,7 +26,7 @@ type noEffect struct{ initial history.Initial }
 
 func (noEffect) Name() string { return "failed writes stay invisible" }
 
-func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) Verdict {
+func (n noEffect) Scan(keys iter.Seq2[string, []history.Op], _ []history.FaultInterval) Verdict {
 	for key, ops := range keys {
 		if reason := describeReadOfFailedWrite(ops, n.initial.Of(key)); reason != "" {
 			v := Verdict{
@@ -101,6 +101,6 @@ func revealsContents(f history.Func) bool {
 	case history.CAS, history.Dequeue, history.Pop, history.Drain:
 		return true
 	default:
-		return f.Looks()
+		return f.IsRead()
 	}
 }

@@ -51,7 +51,7 @@ type Scanner interface {
 	Name() string
 	// Scan checks the operations, grouped by key, and the faults. It may iterate over the sequence keys
 	// more than once.
-	Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) Verdict
+	Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) Verdict
 }
 
 // Check scans an in-memory history.

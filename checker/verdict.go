@@ -71,8 +71,8 @@ const (
 	DesignDiffers Kind = "design"
 	// NoAnswer means that the one algorithm that Limits.Algorithm allows cannot decide the history.
 	NoAnswer Kind = "no-answer"
-	// ThinEvidence means that the verdict is unknown only because too little succeeded, overlapped or met a fault.
-	ThinEvidence Kind = "thin-evidence"
+	// InsufficientCoverage means that the verdict is unknown only because too little succeeded, overlapped or met a fault.
+	InsufficientCoverage Kind = "thin-evidence"
 	// Measurement means that the verdict is always Valid, and that its Reason only states figures.
 	Measurement Kind = "measurement"
 	// Interrupted means that a run was cancelled, and that its harness had no other problem.
@@ -103,8 +103,8 @@ type Verdict struct {
 	Parts []Verdict
 }
 
-// NothingProved is the text that every property uses as the Summary of an Unknown verdict.
-const NothingProved = "nothing is proved either way"
+// SummaryUnknown is the text that every property uses as the Summary of an Unknown verdict.
+const SummaryUnknown = "nothing is proved either way"
 
 // Merge combines verdicts under one name. The result has the worst status among the parts: Invalid is worse
 // than Unknown, which is worse than Valid. With no parts the result is Unknown, because an unchecked history
@@ -117,7 +117,7 @@ const NothingProved = "nothing is proved either way"
 // does not prove it.
 func Merge(name string, parts ...Verdict) Verdict {
 	if len(parts) == 0 {
-		return Verdict{Property: name, Summary: NothingProved, Reason: "nothing was checked"}
+		return Verdict{Property: name, Summary: SummaryUnknown, Reason: "nothing was checked"}
 	}
 	severity := func(s Status) int { return [...]int{Unknown: 1, Valid: 2, Invalid: 0}[s] }
 	parts = slices.Clone(parts)

@@ -35,8 +35,8 @@ func TestValidSummaryJoinsDistinctParts(t *testing.T) {
 	right, silent, met := says(checker.Valid, "it is right"), says(checker.Valid, ""), says(checker.Valid, "it was met")
 	require.Equal(t, "it is right, and it was met", checker.Merge("all", right, silent, right, met).Summary)
 	require.Equal(t, "it is wrong", checker.Merge("all", right, says(checker.Invalid, "it is wrong"), met).Summary)
-	require.Equal(t, checker.NothingProved, checker.Merge("all", right,
-		says(checker.Unknown, checker.NothingProved)).Summary)
+	require.Equal(t, checker.SummaryUnknown, checker.Merge("all", right,
+		says(checker.Unknown, checker.SummaryUnknown)).Summary)
 }
 
 func TestSentencesAreShortAndEscaped(t *testing.T) {
@@ -75,7 +75,7 @@ func TestAStatusIsWrittenAsText(t *testing.T) {
 func TestVerdictJSONRoundTrip(t *testing.T) {
 	core := &checker.Core{
 		Key: "k", Culprit: history.Op{In: history.Input{F: history.Read}, Complete: history.Never},
-		Sentences: []string{"It is wrong."}, Order: []int{3}, Refused: []checker.Refusal{}, Faults: []history.Span{},
+		Sentences: []string{"It is wrong."}, Order: []int{3}, Refused: []checker.Refusal{}, Faults: []history.FaultInterval{},
 		Ops: []history.Op{},
 	}
 	v := checker.Merge("run",

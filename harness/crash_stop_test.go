@@ -48,7 +48,7 @@ func (s *memoryStore) Restart(ctx context.Context, nodes ...history.NodeID) erro
 func (s *memoryStore) Status(ctx context.Context, n history.NodeID) (cluster.Status, error) {
 	status, err := s.fake.Status(ctx, n)
 	if s.down["n1"] && s.now >= s.electedAt && !s.neverLead {
-		status.Leader, status.Term, status.Leads = "n2", 2, n == "n2"
+		status.Leader, status.Term, status.IsLeader = "n2", 2, n == "n2"
 	}
 	return status, err
 }

@@ -40,7 +40,7 @@ func (s *termStore) Status(ctx context.Context, n history.NodeID) (cluster.Statu
 	status, err := s.fake.Status(ctx, n)
 	status.Term = 5
 	if s.hasRestarted {
-		status.Leader, status.Term, status.Leads = "n2", s.laterTerm, n == "n2"
+		status.Leader, status.Term, status.IsLeader = "n2", s.laterTerm, n == "n2"
 	}
 	return status, err
 }

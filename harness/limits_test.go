@@ -26,7 +26,7 @@ type stuckScanner func()
 
 func (stuckScanner) Name() string { return "stuck" }
 
-func (s stuckScanner) Scan(iter.Seq2[string, []history.Op], []history.Span) checker.Verdict {
+func (s stuckScanner) Scan(iter.Seq2[string, []history.Op], []history.FaultInterval) checker.Verdict {
 	s()
 	return checker.Verdict{Status: checker.Valid}
 }

@@ -100,7 +100,7 @@ func (s *quorumStore) Status(_ context.Context, n history.NodeID) (cluster.Statu
 		return cluster.Status{}, errors.New("no answer")
 	}
 	leader := s.currentLeader()
-	return cluster.Status{Node: n, Leader: leader, Term: s.term, Leads: n == leader}, nil
+	return cluster.Status{Node: n, Leader: leader, Term: s.term, IsLeader: n == leader}, nil
 }
 
 func (s *quorumStore) Invoke(p history.Process, n history.NodeID, in history.Input) {

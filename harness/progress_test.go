@@ -49,7 +49,7 @@ func TestEachFaultAppearsInOneSnapshot(t *testing.T) {
 	brief := killLeader(time.Second, 50*time.Millisecond)
 	brief.Times, brief.Every = 4, 2*time.Second
 
-	var injected []history.Span
+	var injected []history.FaultInterval
 	for _, s := range snapshotsOf(t, newFake(), nemesis.Schedule{brief}) {
 		injected = append(injected, s.Injected...)
 	}

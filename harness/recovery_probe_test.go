@@ -271,7 +271,7 @@ func TestTheGapsOfAStoreThatHardlyServesProveNothing(t *testing.T) {
 
 	_, r := runWithAKill(t, s, s.Nodes(), record.Virtual, 6)
 	require.Equal(t, "unknown", r.Verdict, r.Reason)
-	require.True(t, hasPart(r, checker.Unknown, checker.ThinEvidence), r.Reason)
+	require.True(t, hasPart(r, checker.Unknown, checker.InsufficientCoverage), r.Reason)
 }
 
 func TestAStoreHasItsTimeToRecoverEachKey(t *testing.T) {

@@ -153,21 +153,21 @@ func (f *fake) Restart(_ context.Context, nodes ...history.NodeID) error {
 	return f.restarting
 }
 
-func (f *fake) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
+func (f *fake) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
 	f.looking.Lock() // nodes are inspected concurrently
 	defer f.looking.Unlock()
 	f.meddle(f.now)
 	if f.down[n] {
-		return cluster.Condition{Motion: cluster.Stopped, Place: f.place}, nil
+		return cluster.NodeState{State: cluster.Stopped, Place: f.place}, nil
 	}
-	return cluster.Condition{Motion: cluster.Running, Lives: fmt.Sprint("life ", f.lives[n]), Place: f.place}, nil
+	return cluster.NodeState{State: cluster.Running, Lives: fmt.Sprint("life ", f.lives[n]), Place: f.place}, nil
 }
 
 func (f *fake) Status(_ context.Context, n history.NodeID) (cluster.Status, error) {
 	if f.silent || f.down[n] {
 		return cluster.Status{}, errors.New("no answer")
 	}
-	return cluster.Status{Node: n, Leader: "n1", Term: 1, Leads: n == "n1"}, nil
+	return cluster.Status{Node: n, Leader: "n1", Term: 1, IsLeader: n == "n1"}, nil
 }
 
 func TestInterruptedRunKeepsFaultAndLogs(t *testing.T) {
@@ -449,7 +449,7 @@ func TestStepsBeginAfterEventsAndAreRepeated(t *testing.T) {
 	s, err := nemesis.ReadSchedule(strings.NewReader(text), nemesis.Kinds())
 	require.NoError(t, err)
 	_, h := simulate(t, context.Background(), newFake(), s)
-	var first, second, third, fifth []history.Span
+	var first, second, third, fifth []history.FaultInterval
 	for _, f := range h.Faults {
 		switch f.ID {
 		case 1:
@@ -511,10 +511,10 @@ func (f *pausableFake) Resume(context.Context, ...history.NodeID) error {
 	return nil
 }
 
-func (f *pausableFake) Inspect(ctx context.Context, n history.NodeID) (cluster.Condition, error) {
+func (f *pausableFake) Inspect(ctx context.Context, n history.NodeID) (cluster.NodeState, error) {
 	is, err := f.fake.Inspect(ctx, n)
 	if f.asleep[n] {
-		is.Motion = cluster.Frozen
+		is.State = cluster.Frozen
 	}
 	return is, err
 }

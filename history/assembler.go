@@ -37,8 +37,8 @@ type Assembler struct {
 	grants           lockGrants
 
 	// Faults, indexed by their ID.
-	activeFaults  map[int]int  // index in h.Faults
-	pendingFaults map[int]Span // injection has begun, but is not confirmed yet
+	activeFaults  map[int]int           // index in h.Faults
+	pendingFaults map[int]FaultInterval // injection has begun, but is not confirmed yet
 
 	// previewed holds the latest event of each process that was passed to Preview, so that Preview can pair a
 	// completion with its invocation.
@@ -77,7 +77,7 @@ type Assembler struct {
 // NewAssembler returns an empty Assembler.
 func NewAssembler(o Options) *Assembler {
 	return &Assembler{
-		options: o, activeFaults: map[int]int{}, pendingFaults: map[int]Span{}, highestProcess: -1,
+		options: o, activeFaults: map[int]int{}, pendingFaults: map[int]FaultInterval{}, highestProcess: -1,
 		previewed: map[string]Event{}, times: newTimeConverter(o), grants: lockGrants{},
 	}
 }

@@ -31,13 +31,13 @@ func (a *Assembler) addFaultEvent(e *Event, position int) error {
 	i, inForce := a.activeFaults[*e.Fault]
 	switch {
 	case e.Phase == phaseBegin:
-		a.pendingFaults[*e.Fault] = Span{From: position, To: Never, Start: at}
+		a.pendingFaults[*e.Fault] = FaultInterval{From: position, To: Never, Start: at}
 	case e.Phase == phaseInject && inForce:
 		return a.errorf("fault %d is injected while it is in force; heal it before, or give this one another number",
 			*e.Fault)
 	case e.Phase == phaseInject:
 		a.activeFaults[*e.Fault] = len(a.h.Faults)
-		s := Span{ID: *e.Fault, Kind: e.F, Text: e.Text, From: position, To: Never, Start: at}
+		s := FaultInterval{ID: *e.Fault, Kind: e.F, Text: e.Text, From: position, To: Never, Start: at}
 		s.Targets, s.Links = e.Targets, e.Links
 		a.h.Faults = append(a.h.Faults, s.extendBackTo(begun))
 	case inForce:

@@ -23,7 +23,7 @@ func DeniesEffect[T ~string | []byte](f string, field, text T) bool {
 	}
 	// A read that finds nothing has still succeeded, yet many programs log it with "ok": false or with a count
 	// of 0. So for a read, a dequeue and the like, we do not take those two as signs of failure.
-	if guess := guessFunc(f); guess.Tells() && guess != Txn {
+	if guess := guessFunc(f); guess.RequiresResult() && guess != Txn {
 		return isFalse && string(field) != "ok"
 	}
 	return true

@@ -11,12 +11,14 @@ type Builder struct {
 	history       History
 	next          int // position of the next event
 	open          map[Process]int
-	pendingFaults map[int]Span // faults being injected, by fault number
-	aim           aim          // of the next injection
+	pendingFaults map[int]FaultInterval // faults being injected, by fault number
+	aim           aim                   // of the next injection
 }
 
 // NewBuilder returns an empty Builder.
-func NewBuilder() *Builder { return &Builder{open: map[Process]int{}, pendingFaults: map[int]Span{}} }
+func NewBuilder() *Builder {
+	return &Builder{open: map[Process]int{}, pendingFaults: map[int]FaultInterval{}}
+}
 
 // Invoke records that client p sends a request to node n. It panics if p has an open operation.
 func (b *Builder) Invoke(p Process, n NodeID, in Input, now time.Duration) {
@@ -53,17 +55,17 @@ func (b *Builder) Classify(p Process, kind ErrorKind) {
 	}
 }
 
-// Aim notes the targets and the links of the fault that the next call of Inject records. See [Span].
+// Aim notes the targets and the links of the fault that the next call of Inject records. See [FaultInterval].
 func (b *Builder) Aim(targets []NodeID, links [][2]NodeID) { b.aim = newAim(targets, links) }
 
 // Begin records that the injection of fault id has started. Call Inject once the fault is in force.
 func (b *Builder) Begin(id int, now time.Duration) {
-	b.pendingFaults[id] = Span{From: b.nextPosition(), To: Never, Start: now}
+	b.pendingFaults[id] = FaultInterval{From: b.nextPosition(), To: Never, Start: now}
 }
 
 // Inject records that fault id is in force.
 func (b *Builder) Inject(id int, kind, text string, now time.Duration) {
-	s := Span{ID: id, Kind: kind, Text: text, From: b.nextPosition(), To: Never, Start: now, End: now}
+	s := FaultInterval{ID: id, Kind: kind, Text: text, From: b.nextPosition(), To: Never, Start: now, End: now}
 	s.Targets, s.Links, b.aim = b.aim.targets, b.aim.links, aim{}
 	b.history.Faults = append(b.history.Faults, s.extendBackTo(b.pendingFaults[id]))
 	delete(b.pendingFaults, id)

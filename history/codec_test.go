@@ -34,7 +34,7 @@ func requireRoundTrip(t require.TestingT, h history.History) {
 	for _, s := range h.Faults {
 		encoded, err := json.Marshal(s)
 		require.NoError(t, err)
-		var decoded history.Span
+		var decoded history.FaultInterval
 		require.NoError(t, json.Unmarshal(encoded, &decoded))
 		require.Equal(t, s, decoded)
 	}
@@ -118,18 +118,18 @@ func TestFaultSpansFollowTheirEvents(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		lines string
-		want  []history.Span
+		want  []history.FaultInterval
 	}{
 		{"injected and healed",
 			`{"time":5,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject","text":"kill n1"}
 			{"time":9,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"heal","text":"kill n1"}`,
-			[]history.Span{{ID: 1, Kind: "kill", Text: "kill n1", From: 0, To: 1, Start: 5, End: 9}}},
+			[]history.FaultInterval{{ID: 1, Kind: "kill", Text: "kill n1", From: 0, To: 1, Start: 5, End: 9}}},
 		{"seen in force later than it began, after another fault",
 			`{"time":2,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"begin","text":"kill n1"}
 			{"time":3,"process":"nemesis","type":"info","f":"pause","fault":2,"phase":"inject"}
 			{"time":5,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject","text":"kill n1"}
 			{"time":9,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"heal","text":"kill n1"}`,
-			[]history.Span{
+			[]history.FaultInterval{
 				{ID: 1, Kind: "kill", Text: "kill n1", From: 0, To: 3, Start: 2, End: 9, Seen: 2, SeenAt: 5},
 				{ID: 2, Kind: "pause", From: 1, To: history.Never, Start: 3, End: 9},
 			}},
@@ -143,11 +143,11 @@ func TestFaultSpansFollowTheirEvents(t *testing.T) {
 			`{"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject"}
 			{"time":3,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"heal","error":"timeout"}
 			{"time":7,"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"heal"}`,
-			[]history.Span{{ID: 1, Kind: "kill", From: 0, To: 2, End: 7}}},
+			[]history.FaultInterval{{ID: 1, Kind: "kill", From: 0, To: 2, End: 7}}},
 		{"never healed",
 			`{"process":"nemesis","type":"info","f":"kill","fault":1,"phase":"inject"}
 			{"time":8,"process":0,"type":"invoke","f":"read","value":null}`,
-			[]history.Span{{ID: 1, Kind: "kill", From: 0, To: history.Never, End: 8}}},
+			[]history.FaultInterval{{ID: 1, Kind: "kill", From: 0, To: history.Never, End: 8}}},
 		{"an event of another tool, without number and phase",
 			`{"process":"nemesis","type":"info","f":"start","value":{"from":["n1"],"to":["n2"]}}`, nil},
 	} {

@@ -58,7 +58,7 @@ func TestTargetsAndKindsOfErrorsSurviveEveryEncoding(t *testing.T) {
 
 	type document struct {
 		Ops    []history.Op
-		Faults []history.Span
+		Faults []history.FaultInterval
 	}
 	encoded, err := json.MarshalIndent(document{h.Ops, h.Faults}, "", " ")
 	require.NoError(t, err)

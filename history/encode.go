@@ -105,7 +105,7 @@ func (h History) unpositionedInfoEvents() []Event {
 	return events
 }
 
-func faultEvent(s Span, phase string, position int, at time.Duration) Event {
+func faultEvent(s FaultInterval, phase string, position int, at time.Duration) Event {
 	p := Nemesis
 	e := Event{
 		Index: &position, Time: int64(at), Process: &p, Type: typeInfo, F: s.Kind,

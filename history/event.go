@@ -40,7 +40,7 @@ type Event struct {
 	Fault          *int   // number of the fault
 	Phase          string // "begin", "inject" or "heal"
 	Text           string // human-readable description of the fault
-	Targets, Links Value  // in an "inject" event; see [Span]
+	Targets, Links Value  // in an "inject" event; see [FaultInterval]
 	Error          string
 	Txn            string // id of the transaction, if the operation is one of its statements
 	// Understood is set by a file parser that has recognized a nemesis event, such as a "kill". It matters only

@@ -36,17 +36,16 @@ const (
 	Transfer Func = "transfer" // an amount from one account of a bank to another
 )
 
-// Looks reports whether f is a read-only function: Read, Poll, Watch, Follow or Range.
-func (f Func) Looks() bool { return f == Read || f == Poll || f == Watch || f == Follow || f == Range }
+// IsRead reports whether f is a read-only function: Read, Poll, Watch, Follow or Range.
+func (f Func) IsRead() bool { return f == Read || f == Poll || f == Watch || f == Follow || f == Range }
 
 // SpansKeys reports whether f is Follow, Batch or Range. The key of such an operation names no object. It is a prefix of
 // all the keys that the operation touches.
 func (f Func) SpansKeys() bool { return f == Follow || f == Batch || f == Range }
 
-// Tells means "returns a result". It reports whether a successful operation of this kind must have a result,
-// even if that is null. It is true for a read. It is false for a write, which returns nothing, and for an
-// append, whose result is optional.
-func (f Func) Tells() bool { return signatures[f].resultRequired }
+// RequiresResult reports whether a successful operation of this kind must have a result, even if that is null. It is true
+// for a read. It is false for a write, which returns nothing, and for an append, whose result is optional.
+func (f Func) RequiresResult() bool { return signatures[f].resultRequired }
 
 // valueForm is the expected type of an argument or a result.
 //
@@ -102,9 +101,8 @@ var signatures = map[Func]signature{
 // Funcs returns all supported functions in alphabetical order.
 func Funcs() []Func { return slices.Sorted(maps.Keys(signatures)) }
 
-// Asks means "takes an argument". It is true for a write, which takes the value to be written, and false for a
-// read.
-func (f Func) Asks() bool { return signatures[f].request != formNone }
+// TakesArgument reports whether a request of this kind has an argument, as a write has its value. A read has none.
+func (f Func) TakesArgument() bool { return signatures[f].request != formNone }
 
 // Answers reports whether operations of this kind return a result, and where an ok event stores it. If isSeparate
 // is true, as for an append, the result is in Event.Result. Otherwise, as for a read, it is in Event.Value.

@@ -8,9 +8,9 @@ import (
 
 // History is the record of one run, in event order.
 type History struct {
-	Ops     []Op           // sorted by Invoke
-	Faults  []Span         // sorted by From
-	Leaders []LeaderChange // sorted by Position
+	Ops     []Op            // sorted by Invoke
+	Faults  []FaultInterval // sorted by From
+	Leaders []LeaderChange  // sorted by Position
 	// Notes are sentences for the user about input that was skipped or repaired during reading.
 	// Encode does not write them.
 	Notes []string
@@ -63,8 +63,8 @@ func (h History) EndOf(i int) int {
 // node.
 const CutOffForGood = "cut-off"
 
-// Span is one fault, from the start of its injection to the start of its healing.
-type Span struct {
+// FaultInterval is one fault, from the start of its injection to the start of its healing.
+type FaultInterval struct {
 	ID       int    // identifies the fault: the number of its step in the fault schedule
 	Kind     string // "kill", "pause", "partition", …
 	Text     string // a description such as "n1 cut off from n2, n3"
@@ -111,7 +111,7 @@ func newAim(targets []NodeID, links [][2]NodeID) aim {
 // Certain returns the part of s during which the fault was certainly in force. That part begins when the
 // fault was confirmed (s.Seen), and ends when its healing began. Checkers rely only on this part, while
 // reports show the whole span.
-func (s Span) Certain() Span {
+func (s FaultInterval) Certain() FaultInterval {
 	if s.Seen > 0 {
 		s.From, s.Start, s.Seen, s.SeenAt = s.Seen, s.SeenAt, 0, 0
 	}
@@ -119,7 +119,7 @@ func (s Span) Certain() Span {
 }
 
 // Moved returns a copy of s that is shifted later by the given number of positions.
-func (s Span) Moved(by int) Span {
+func (s FaultInterval) Moved(by int) FaultInterval {
 	s.From, s.To = s.From+by, Shift(s.To, by)
 	if s.Seen > 0 {
 		s.Seen += by
@@ -143,8 +143,8 @@ type LeaderChange struct {
 }
 
 // During returns the faults that overlap the range of event positions [from, to].
-func (h History) During(from, to int) []Span {
-	var spans []Span
+func (h History) During(from, to int) []FaultInterval {
+	var spans []FaultInterval
 	for _, s := range h.Faults {
 		if s.From <= to && s.To >= from {
 			spans = append(spans, s)
@@ -159,7 +159,7 @@ func (h History) During(from, to int) []Span {
 //
 // s must come from the "inject" event, and injecting from the "begin" event. If there was no "begin" event,
 // pass the zero Span to get s back unchanged.
-func (s Span) extendBackTo(injecting Span) Span {
+func (s FaultInterval) extendBackTo(injecting FaultInterval) FaultInterval {
 	hasBeginEvent := injecting.To == Never // in the zero Span, To is 0
 	if hasBeginEvent {
 		s.Seen, s.SeenAt = s.From, s.Start
@@ -171,5 +171,5 @@ func (s Span) extendBackTo(injecting Span) Span {
 // sortFaults sorts the faults by the position at which their injection began (Span.From). Faults are appended
 // in the order in which they are confirmed, and that order may be different.
 func (h *History) sortFaults() {
-	slices.SortStableFunc(h.Faults, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	slices.SortStableFunc(h.Faults, func(a, b FaultInterval) int { return cmp.Compare(a.From, b.From) })
 }

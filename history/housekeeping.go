@@ -30,7 +30,7 @@ func (a *Assembler) isHousekeeping(e *Event) bool {
 	if a.clients.get(*e.Process).stage == clientBusy {
 		return false
 	}
-	return a.isForeign(e) || resolveFunc(e.F, a.options.Functions).Looks() && !e.isTransaction()
+	return a.isForeign(e) || resolveFunc(e.F, a.options.Functions).IsRead() && !e.isTransaction()
 }
 
 // isForeign reports whether the function of e is none that a history knows, under any name.
@@ -50,7 +50,7 @@ func (a *Assembler) skipHousekeeping(e *Event) {
 
 	event := foreignEvent{f: e.F, value: orAbsent(e.Value), line: a.line}
 	guess := guessFunc(e.F)
-	isNamedAsUpdate := guess != "" && !guess.Looks()
+	isNamedAsUpdate := guess != "" && !guess.IsRead()
 	switch {
 	case isNamedAsUpdate, e.Key != "": // it may be a delete, which needs no value to have an effect
 		a.reportPossibleUpdate(event)

@@ -46,7 +46,7 @@ type Input struct {
 // ReadOnly reports whether the request cannot change anything: it is a read, a poll, a watch, or a
 // transaction of reads.
 func (in Input) ReadOnly() bool {
-	return in.F.Looks() || in.F == Txn && in.Value.isTransaction() && in.Value.onlyReads()
+	return in.F.IsRead() || in.F == Txn && in.Value.isTransaction() && in.Value.onlyReads()
 }
 
 // Output is the response to a request. It is comparable, and meaningful only if the outcome is OK.
@@ -128,17 +128,17 @@ func (o Op) Ended() bool {
 	return o.Complete != Never || o.End > o.Start
 }
 
-// Looked reports whether the operation was read-only. That covers reads, polls and watches, and also a
+// WasReadOnly reports whether the operation was read-only. That covers reads, polls and watches, and also a
 // compare-and-set that found an unexpected value and so wrote nothing. A transaction never counts, even if it
 // only reads.
-func (o Op) Looked() bool {
+func (o Op) WasReadOnly() bool {
 	refused := o.In.F == CAS && o.Outcome == OK && !o.Out.Swapped
-	return refused || o.In.F.Looks()
+	return refused || o.In.F.IsRead()
 }
 
 // Changed reports whether the operation succeeded and was an update. Any successful transaction counts as an
 // update. A compare-and-set counts only if it swapped.
-func (o Op) Changed() bool { return o.Outcome == OK && !o.Looked() }
+func (o Op) Changed() bool { return o.Outcome == OK && !o.WasReadOnly() }
 
 // Wrote reports whether the operation shows that the store accepts writes. Unlike [Op.Changed], it is false for a
 // transaction that only reads, and for taking from an empty queue or stack. A store may answer those without a quorum.

@@ -139,7 +139,7 @@ type spanJSON struct {
 //   - "targets" and "links", if they are recorded;
 //   - "from" and "to", which are positions, with null for Never;
 //   - "start", "end" and "seen_at", which are nanoseconds.
-func (s Span) MarshalJSON() ([]byte, error) {
+func (s FaultInterval) MarshalJSON() ([]byte, error) {
 	return json.Marshal(spanJSON{
 		ID: s.ID, Kind: s.Kind, Text: s.Text, Targets: json.RawMessage(s.Targets), Links: json.RawMessage(s.Links),
 		From: s.From, To: positionOrNil(s.To), Start: s.Start, End: s.End, Seen: s.Seen, SeenAt: s.SeenAt,
@@ -147,12 +147,12 @@ func (s Span) MarshalJSON() ([]byte, error) {
 }
 
 // UnmarshalJSON is the inverse of MarshalJSON.
-func (s *Span) UnmarshalJSON(text []byte) error {
+func (s *FaultInterval) UnmarshalJSON(text []byte) error {
 	var j spanJSON
 	if err := json.Unmarshal(text, &j); err != nil {
 		return fmt.Errorf("read fault: %w", err)
 	}
-	*s = Span{
+	*s = FaultInterval{
 		ID: j.ID, Kind: j.Kind, Text: j.Text, From: j.From, To: orNever(j.To), Start: j.Start, End: j.End, Seen: j.Seen,
 		SeenAt: j.SeenAt,
 	}

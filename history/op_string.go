@@ -181,9 +181,9 @@ func (o Op) Label(fit func(string) string) string {
 	return text
 }
 
-// Who names the operation's client, as in "process 12" or "client alice". It uses the name that [NameClients]
+// ClientName names the operation's client, as in "process 12" or "client alice". It uses the name that [NameClients]
 // assigned, if any. Otherwise it uses the name or number from the history file.
-func (o Op) Who() string {
+func (o Op) ClientName() string {
 	if strings.HasPrefix(o.Client, "client ") || strings.HasPrefix(o.Client, finalReaderPrefix) {
 		return printable(o.Client)
 	}
@@ -199,14 +199,14 @@ func (o Op) Who() string {
 // Subject returns a noun phrase with the operation's client, key and node: "process 12's read of k3
 // on n1".
 func (o Op) Subject() string {
-	return fmt.Sprintf("%s's %s%s%s", o.Who(), o.In.F.Noun(), o.In.keyPhrase(" of "), o.On())
+	return fmt.Sprintf("%s's %s%s%s", o.ClientName(), o.In.F.Noun(), o.In.keyPhrase(" of "), o.On())
 }
 
 // Request describes the request, without its key: "process 4's write of 57 on n2".
 func (o Op) Request() string {
 	in := o.In
 	in.Key = ""
-	return fmt.Sprintf("%s's %s%s", o.Who(), in, o.On())
+	return fmt.Sprintf("%s's %s%s", o.ClientName(), in, o.On())
 }
 
 // Claim returns a clause that states the operation's result, without the key: "process 4's dequeue on n2 returned
@@ -214,7 +214,7 @@ func (o Op) Request() string {
 func (o Op) Claim() string {
 	in := o.In
 	in.Key = ""
-	subject := fmt.Sprintf("%s's %s%s%s", o.Who(), in.describe(o.Done()), o.describeToken(), o.On())
+	subject := fmt.Sprintf("%s's %s%s%s", o.ClientName(), in.describe(o.Done()), o.describeToken(), o.On())
 	switch {
 	case o.Outcome == Unknown:
 		return subject + " has an unknown outcome"

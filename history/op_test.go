@@ -71,11 +71,11 @@ func TestByKeyYieldsEachKeysOperationsInOrder(t *testing.T) {
 }
 
 func TestDuringFindsTheFaultsThatOverlap(t *testing.T) {
-	h := history.History{Faults: []history.Span{{ID: 1, From: 2, To: 4}, {ID: 2, From: 5, To: history.Never}}}
+	h := history.History{Faults: []history.FaultInterval{{ID: 1, From: 2, To: 4}, {ID: 2, From: 5, To: history.Never}}}
 	require.Len(t, h.During(0, 1), 0)
-	require.Equal(t, []history.Span{h.Faults[0]}, h.During(4, 4))
+	require.Equal(t, []history.FaultInterval{h.Faults[0]}, h.During(4, 4))
 	require.Equal(t, h.Faults, h.During(0, 9))
-	require.Equal(t, []history.Span{h.Faults[1]}, h.During(7, 7))
+	require.Equal(t, []history.FaultInterval{h.Faults[1]}, h.During(7, 7))
 }
 
 func TestAnOperationIsNamedInSentencesAndLabels(t *testing.T) {

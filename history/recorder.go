@@ -132,7 +132,7 @@ func (r *Recorder) Classify(p Process, kind ErrorKind) {
 	}
 }
 
-// Aim notes the targets and the links of the fault that the next call of Inject records. See [Span].
+// Aim notes the targets and the links of the fault that the next call of Inject records. See [FaultInterval].
 func (r *Recorder) Aim(targets []NodeID, links [][2]NodeID) { r.aim = newAim(targets, links) }
 
 // Begin records that the injection of fault id has started. Call Inject to record how the injection ended.

@@ -79,7 +79,7 @@ func TestTheRecorderWritesJepsensFields(t *testing.T) {
 
 	h, err := history.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, []history.Span{{
+	require.Equal(t, []history.FaultInterval{{
 		ID: 3, Kind: "partition", Text: "n1 cut off from n2, n3",
 		From: 1, To: history.Never, Start: 2 * ms, End: 9 * ms,
 	}}, h.Faults, "a heal that did not work leaves the fault in force")

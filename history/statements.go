@@ -69,7 +69,7 @@ func (a *Assembler) groupStatements() ([]*statementGroup, error) {
 	latest := map[string]*statementGroup{} // by client
 	for i := range a.h.Ops {
 		op := &a.h.Ops[i]
-		at := owner{op.Who(), a.statements.ids[i]}
+		at := owner{op.ClientName(), a.statements.ids[i]}
 		control := fields.ControlOf(string(op.In.F))
 		if a.h.Anonymous {
 			at.client = ""
@@ -157,7 +157,7 @@ func (a *Assembler) mergeStatements() error {
 func (a *Assembler) checkSharedIDs() {
 	clients := map[string]string{}
 	for i := range a.h.Ops {
-		id, who := a.statements.ids[i], a.h.Ops[i].Who()
+		id, who := a.statements.ids[i], a.h.Ops[i].ClientName()
 		other, used := clients[id]
 		isShared := id != "" && used && other != who
 		if isShared && !a.h.Anonymous {
@@ -281,7 +281,7 @@ func (a *Assembler) separateProcesses() {
 	clients := map[string]current{}
 	for i := range a.h.Ops {
 		op := &a.h.Ops[i]
-		who := op.Who()
+		who := op.ClientName()
 		c, known := clients[who]
 		if !known {
 			c.process = op.Process

@@ -61,7 +61,7 @@ func (f Bandwidth) Probe(ctx context.Context, c cluster.Cluster, want FaultState
 	}
 
 	return probeLinks(ctx, c, f.boundLinks, test, func(r cluster.LinkResult) bool {
-		if r.Heard < 2 { // too few for a rate
+		if r.Received < 2 { // too few for a rate
 			return want == Active && crowdsOutProbes(f.Kbps)
 		}
 

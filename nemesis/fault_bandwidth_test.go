@@ -18,7 +18,7 @@ type ratedCluster struct {
 func (c *ratedCluster) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
 	var results []cluster.LinkResult
 	for _, l := range links {
-		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Heard: t.Packets, Rate: c.kbps})
+		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Rate: c.kbps})
 	}
 	return results, nil
 }

@@ -134,7 +134,7 @@ func (f Delay) probeLatency(
 	ctx context.Context, c cluster.Cluster, test cluster.LinkTest, want FaultState, threshold time.Duration,
 ) (string, error) {
 	matches := func(r cluster.LinkResult) bool {
-		if r.Heard == 0 {
+		if r.Received == 0 {
 			return want == Active && outlastsProbes(f.traffic())
 		}
 		isDelayed := r.Delay >= threshold

@@ -32,7 +32,7 @@ func (d delayedLinks) TestLinks(_ context.Context, links []cluster.Link, t clust
 		}
 
 		slices.Sort(delays)
-		all = append(all, cluster.LinkResult{Link: link, Sent: t.Packets, Heard: t.Packets, Delay: delays[t.Packets/2]})
+		all = append(all, cluster.LinkResult{Link: link, Sent: t.Packets, Received: t.Packets, Delay: delays[t.Packets/2]})
 	}
 	return all, nil
 }

@@ -52,7 +52,7 @@ func (Flap) Needs() []cluster.Capability {
 func (f Flap) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
 	t := cluster.LinkTest{Packets: 40, Over: 2 * time.Duration(f.Period), Wait: time.Duration(f.Period) + probeWait}
 	return probeLinks(ctx, c, f.boundLinks, t, func(r cluster.LinkResult) bool {
-		return r.Heard > 0 && (r.Heard < r.Sent) == bool(want)
+		return r.Received > 0 && (r.Received < r.Sent) == bool(want)
 	}, want, want.choose("some of the packets", "all packets"))
 }
 

@@ -48,7 +48,7 @@ type haltFacts struct {
 	// prefix for errors, such as "kill n2".
 	inject, heal func(context.Context, cluster.Cluster, string, Targets) error
 	needs        []cluster.Capability
-	motion       cluster.Motion // process state while the fault is in force
+	motion       cluster.ProcessState // process state while the fault is in force
 }
 
 type (

@@ -109,29 +109,29 @@ func applyLimits(ctx context.Context, c cluster.Cluster, what string, l cluster.
 
 // Probe asks the operating system how much of a processor each target may use.
 func (f CPU) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
-	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
+	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.NodeState) (string, bool) {
 		// The reported CPU limit may be a rough measurement rather than the configured value, so allow a
 		// margin.
 		limited := state.Limits.CPU > 0 && state.Limits.CPU <= f.Percent+f.Percent/2+5
-		text := fmt.Sprintf("is %s with %d%% of a processor", state.Motion, state.Limits.CPU)
+		text := fmt.Sprintf("is %s with %d%% of a processor", state.State, state.Limits.CPU)
 		if state.Limits.CPU == 0 {
-			text = fmt.Sprintf("is %s without a limit", state.Motion)
+			text = fmt.Sprintf("is %s without a limit", state.State)
 		}
 
 		// A runtime may throttle a node by freezing it. With a small share, it is then hardly ever seen running.
-		isThrottled := limited && state.Motion == cluster.Frozen
-		return text, (state.Motion == cluster.Running || isThrottled) && limited == bool(want)
+		isThrottled := limited && state.State == cluster.Frozen
+		return text, (state.State == cluster.Running || isThrottled) && limited == bool(want)
 	}, fmt.Sprintf("%d%%: %t", f.Percent, want))
 }
 
 // Probe asks the operating system for the targets' memory limit, and whether they are alive.
 func (f Memory) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (string, error) {
-	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
-		if state.Motion == cluster.Stopped {
+	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.NodeState) (string, bool) {
+		if state.State == cluster.Stopped {
 			return "was killed", want == Active
 		}
 		limited := state.Limits.Memory == f.MiB
-		return fmt.Sprintf("is %s with a limit of %d MiB", state.Motion, state.Limits.Memory), limited == bool(want)
+		return fmt.Sprintf("is %s with a limit of %d MiB", state.State, state.Limits.Memory), limited == bool(want)
 	}, fmt.Sprintf("%d MiB: %t", f.MiB, want))
 }
 

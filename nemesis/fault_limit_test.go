@@ -16,8 +16,8 @@ type frozenCluster struct {
 	limits cluster.Limits
 }
 
-func (c frozenCluster) Inspect(context.Context, history.NodeID) (cluster.Condition, error) {
-	return cluster.Condition{Motion: cluster.Frozen, Limits: c.limits}, nil
+func (c frozenCluster) Inspect(context.Context, history.NodeID) (cluster.NodeState, error) {
+	return cluster.NodeState{State: cluster.Frozen, Limits: c.limits}, nil
 }
 
 func TestAThrottledNodeNeedNotBeSeenRunning(t *testing.T) {

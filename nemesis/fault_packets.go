@@ -53,7 +53,7 @@ func (packetDropped) facts() packetEffectFacts {
 	return packetEffectFacts{
 		"loss", "packets on some links lost", "never arrive", cluster.CanLose,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Loss: percent} },
-		func(r cluster.LinkResult) int { return r.Sent - r.Heard - r.Corrupted },
+		func(r cluster.LinkResult) int { return r.Sent - r.Received - r.Corrupted },
 	}
 }
 
@@ -61,7 +61,7 @@ func (packetDuplicated) facts() packetEffectFacts {
 	return packetEffectFacts{
 		"duplicate", "packets on some links doubled", "arrive twice", cluster.CanDuplicate,
 		func(percent int) cluster.Traffic { return cluster.Traffic{Duplicate: percent} },
-		func(r cluster.LinkResult) int { return r.Twice },
+		func(r cluster.LinkResult) int { return r.Duplicates },
 	}
 }
 

@@ -279,7 +279,7 @@ func (f Partition) Probe(ctx context.Context, c cluster.Cluster, want FaultState
 		return probeLinks(ctx, c, f.cutLinks(), cluster.LinkTest{
 			Packets: 5, Wait: probeWait, Kind: kind,
 		}, func(r cluster.LinkResult) bool {
-			return (r.Heard == 0) == bool(want)
+			return (r.Received == 0) == bool(want)
 		}, want, want.choose("nothing heard", "something heard"))
 	})
 }

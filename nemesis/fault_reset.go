@@ -40,6 +40,6 @@ func (f Reset) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (s
 		if want == Active {
 			return r.Reset
 		}
-		return !r.Reset && r.Heard > 0
+		return !r.Reset && r.Received > 0
 	}, want, want.choose("reset", "not reset"))
 }

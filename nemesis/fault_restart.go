@@ -192,8 +192,8 @@ func (f Restart) Probe(ctx context.Context, c cluster.Cluster, want FaultState) 
 	if f.Version == "" {
 		return probeProcesses(ctx, c, cluster.Running, f.Targets.Names)
 	}
-	return inspectAll(ctx, c, f.Targets.Names, func(is cluster.Condition) (string, bool) {
-		return fmt.Sprintf("is %s in the %s version", is.Motion, is.Version), is.Motion == cluster.Running &&
+	return inspectAll(ctx, c, f.Targets.Names, func(is cluster.NodeState) (string, bool) {
+		return fmt.Sprintf("is %s in the %s version", is.State, is.Version), is.State == cluster.Running &&
 			is.Version == f.Version
 	}, string(f.Version))
 }

@@ -125,7 +125,7 @@ func (n jitteryNetwork) TestLinks(_ context.Context, links []cluster.Link, t clu
 		if traffic.Bandwidth > 0 {
 			span = atOneKbps/time.Duration(traffic.Bandwidth) - traffic.Jitter
 		}
-		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Heard: t.Packets, Rate: int(atOneKbps / span)})
+		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Rate: int(atOneKbps / span)})
 	}
 	return results, nil
 }
@@ -212,7 +212,7 @@ func (n cutNetwork) TestLinks(ctx context.Context, links []cluster.Link, t clust
 	results, err := n.ShapedNetwork.TestLinks(ctx, links, t)
 	for i, r := range results {
 		if n.cut[r.Link] {
-			results[i].Heard = 0
+			results[i].Received = 0
 		}
 	}
 	return results, err

@@ -121,7 +121,7 @@ func (f Stall) Probe(ctx context.Context, c cluster.Cluster, want FaultState) (s
 	if f.Function != "" {
 		return f.probeFunction(c, want)
 	}
-	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.Condition) (string, bool) {
+	return inspectAll(ctx, c, f.Targets.Names, func(state cluster.NodeState) (string, bool) {
 		if state.StallOneIn == 0 {
 			return "stalls no goroutine", want == Healed
 		}

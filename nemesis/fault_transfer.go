@@ -100,7 +100,7 @@ func (f Transfer) Probe(ctx context.Context, c cluster.Cluster, _ FaultState) (s
 	}
 	return probeAll([]history.NodeID{f.To}, "it leads", func(n history.NodeID) (string, bool, error) {
 		s, err := observer.Status(ctx, n)
-		return fmt.Sprintf("%s: it leads: %t", n, s.Leads), s.Leads, err
+		return fmt.Sprintf("%s: it leads: %t", n, s.IsLeader), s.IsLeader, err
 	})
 }
 

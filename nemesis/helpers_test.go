@@ -129,8 +129,8 @@ func (r *recordingCluster) TestDisk(_ context.Context, n history.NodeID, files s
 func (r *recordingCluster) ReadDisk(_ context.Context, n history.NodeID) (cluster.DiskDamage, error) {
 	return cluster.DiskDamage{}, r.note("read disk", n)
 }
-func (r *recordingCluster) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
-	return cluster.Condition{}, r.note("inspect", n)
+func (r *recordingCluster) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
+	return cluster.NodeState{}, r.note("inspect", n)
 }
 func (r *recordingCluster) Status(_ context.Context, n history.NodeID) (cluster.Status, error) {
 	return cluster.Status{}, r.note("status", n)
@@ -165,7 +165,7 @@ func (n ShapedNetwork) TestLinks(_ context.Context, links []cluster.Link, t clus
 	for _, l := range links {
 		r := cluster.LinkResult{Link: l, Sent: t.Packets, Delay: n.Links[l].Delay}
 		if r.Delay <= t.Wait {
-			r.Heard = t.Packets
+			r.Received = t.Packets
 		}
 		results = append(results, r)
 	}

@@ -52,9 +52,9 @@ func Partial(ctx context.Context, c cluster.Cluster, f Fault, failure error) Fau
 }
 
 // hasMotion reports whether the processes of node n are seen in one of the given states.
-func hasMotion(ctx context.Context, c cluster.Cluster, n history.NodeID, motions ...cluster.Motion) bool {
+func hasMotion(ctx context.Context, c cluster.Cluster, n history.NodeID, motions ...cluster.ProcessState) bool {
 	is, err := inspect(ctx, c, n)
-	return err == nil && slices.Contains(motions, is.Motion)
+	return err == nil && slices.Contains(motions, is.State)
 }
 
 // incompleteRestart is the error of a [Restart], together with its progress.

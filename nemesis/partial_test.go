@@ -14,15 +14,15 @@ import (
 // motionCluster reports a fixed state for each node.
 type motionCluster struct {
 	cluster.Cluster
-	motions map[history.NodeID]cluster.Motion
+	motions map[history.NodeID]cluster.ProcessState
 }
 
-func (c motionCluster) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
-	return cluster.Condition{Motion: c.motions[n]}, nil
+func (c motionCluster) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
+	return cluster.NodeState{State: c.motions[n]}, nil
 }
 
 func TestPartialNamesOnlyTheTargetsThatWereHit(t *testing.T) {
-	c := motionCluster{motions: map[history.NodeID]cluster.Motion{
+	c := motionCluster{motions: map[history.NodeID]cluster.ProcessState{
 		"n1": cluster.Running, "n2": cluster.Stopped, "n3": cluster.Frozen,
 	}}
 	on := func(names ...history.NodeID) Targets { return Targets{Names: names} }

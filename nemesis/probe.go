@@ -44,10 +44,10 @@ type Probed interface {
 
 // probeProcesses checks with the operating system that the nodes' processes are in the wanted state.
 func probeProcesses(
-	ctx context.Context, c cluster.Cluster, want cluster.Motion, nodes []history.NodeID,
+	ctx context.Context, c cluster.Cluster, want cluster.ProcessState, nodes []history.NodeID,
 ) (string, error) {
-	return inspectAll(ctx, c, nodes, func(is cluster.Condition) (string, bool) {
-		return "is " + string(is.Motion), is.Motion == want
+	return inspectAll(ctx, c, nodes, func(is cluster.NodeState) (string, bool) {
+		return "is " + string(is.State), is.State == want
 	}, string(want))
 }
 
@@ -57,7 +57,7 @@ func probeProcesses(
 // The result joins these descriptions. If a node is in the wrong state, the error wraps ErrProbeMismatch and
 // quotes want, which describes the expected state.
 func inspectAll(
-	ctx context.Context, c cluster.Cluster, nodes []history.NodeID, matches func(cluster.Condition) (string, bool),
+	ctx context.Context, c cluster.Cluster, nodes []history.NodeID, matches func(cluster.NodeState) (string, bool),
 	want string,
 ) (string, error) {
 	return probeAll(nodes, want, func(n history.NodeID) (string, bool, error) {
@@ -67,10 +67,10 @@ func inspectAll(
 	})
 }
 
-func inspect(ctx context.Context, c cluster.Cluster, n history.NodeID) (cluster.Condition, error) {
+func inspect(ctx context.Context, c cluster.Cluster, n history.NodeID) (cluster.NodeState, error) {
 	inspector, err := cluster.As[cluster.Inspector](c)
 	if err != nil {
-		return cluster.Condition{}, err
+		return cluster.NodeState{}, err
 	}
 	is, err := inspector.Inspect(ctx, n)
 	if err != nil {
@@ -109,7 +109,7 @@ func probeLinks(
 
 	patient, _ := c.(patientTester)
 	return probeAll(results, text, func(r cluster.LinkResult) (string, bool, error) {
-		isSilenced := patient.mayBeSilent && r.Heard == 0 && !r.Reset
+		isSilenced := patient.mayBeSilent && r.Received == 0 && !r.Reset
 		return describeLinkResult(r, t.Bytes >= bandwidthProbeBytes), isSilenced || matches(r), nil
 	})
 }
@@ -171,7 +171,7 @@ func probeVoters(ctx context.Context, c cluster.Cluster, nodes []history.NodeID,
 	}
 	var leader cluster.Status
 	for _, n := range c.Nodes() {
-		if s, err := observer.Status(ctx, n); err == nil && s.Leads && s.Term >= leader.Term {
+		if s, err := observer.Status(ctx, n); err == nil && s.IsLeader && s.Term >= leader.Term {
 			leader = s
 		}
 	}
@@ -230,14 +230,14 @@ const bandwidthProbeBytes = 1000
 // describeLinkResult describes the result of a link test. If rated is true, the description includes the
 // measured bandwidth.
 func describeLinkResult(r cluster.LinkResult, rated bool) string {
-	text := fmt.Sprintf("%s heard %d of %d packets from %s", r.Link.To, r.Heard, r.Sent, r.Link.From)
-	if r.Heard > 0 {
+	text := fmt.Sprintf("%s heard %d of %d packets from %s", r.Link.To, r.Received, r.Sent, r.Link.From)
+	if r.Received > 0 {
 		text += fmt.Sprintf(" after %v", r.Delay.Round(10*time.Microsecond))
 	}
 	for _, part := range []struct {
 		count int
 		how   string
-	}{{r.Twice, "twice"}, {r.Overtaken, "overtaken"}, {r.Corrupted, "corrupted"}} {
+	}{{r.Duplicates, "twice"}, {r.Overtaken, "overtaken"}, {r.Corrupted, "corrupted"}} {
 		if part.count > 0 {
 			text += fmt.Sprintf(", %d %s", part.count, part.how)
 		}

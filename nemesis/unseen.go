@@ -16,8 +16,8 @@ type UnseenFault struct {
 }
 
 // WithoutUnseen returns those of a history's faults that are not among the unseen ones.
-func WithoutUnseen(faults []history.Span, unseen []UnseenFault) []history.Span {
-	return slices.DeleteFunc(slices.Clone(faults), func(s history.Span) bool {
+func WithoutUnseen(faults []history.FaultInterval, unseen []UnseenFault) []history.FaultInterval {
+	return slices.DeleteFunc(slices.Clone(faults), func(s history.FaultInterval) bool {
 		return slices.Contains(unseen, UnseenFault{Step: s.ID, Kind: s.Kind, At: s.Start})
 	})
 }

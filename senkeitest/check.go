@@ -65,12 +65,12 @@ func runCheck(t testing.TB, p checker.Property, limit time.Duration, lim checker
 	checkMu.Unlock()
 	if err != nil {
 		t.Errorf("senkeitest: %s", describeError(err))
-		return checker.Verdict{Property: p.Name(), Summary: checker.NothingProved, Reason: err.Error()}
+		return checker.Verdict{Property: p.Name(), Summary: checker.SummaryUnknown, Reason: err.Error()}
 	}
 	defer result.Close()
 	if result.Reservation != "" {
 		result.Verdict = checker.Verdict{
-			Property: p.Name(), Summary: checker.NothingProved,
+			Property: p.Name(), Summary: checker.SummaryUnknown,
 			Reason: result.Reservation + ", which could change the verdict",
 		}
 	}

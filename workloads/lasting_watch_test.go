@@ -58,7 +58,7 @@ func TestBatchesAndRangeReadsReplaceSomeWritesAndReads(t *testing.T) {
 			in := g.Next(v).Input
 			counts[in.F]++
 			op := history.Op{In: in, Outcome: history.OK}
-			if !in.F.Looks() {
+			if !in.F.IsRead() {
 				op.Out.Revision = revision + 1
 			}
 			g.Done(op)

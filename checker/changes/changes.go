@@ -86,21 +86,21 @@ type Log struct {
 func (Log) Name() string { return "revisions" }
 
 // Scan reports the first violation of each kind, so that one bug does not hide another.
-func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (l Log) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	s := l.searchUnseen(keys, faults)
 	switch {
 	case len(s.findings) > 0:
 		return checker.Merge(l.Name(), l.verdicts(s.findings, faults)...)
 	case s.malformed != nil:
 		return checker.Verdict{
-			Property: l.Name(), Kind: checker.NotUnderstood, Summary: checker.NothingProved,
+			Property: l.Name(), Kind: checker.NotUnderstood, Summary: checker.SummaryUnknown,
 			Reason: s.malformed.Claim() + ", " + describeForm(s.malformed.In.F),
 		}
 	case s.doubt != "":
-		return checker.Verdict{Property: l.Name(), Summary: checker.NothingProved, Reason: s.doubt}
+		return checker.Verdict{Property: l.Name(), Summary: checker.SummaryUnknown, Reason: s.doubt}
 	case l.Watched && !s.delivered:
 		return checker.Verdict{
-			Property: l.Name(), Kind: checker.ThinEvidence, Summary: checker.NothingProved,
+			Property: l.Name(), Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown,
 			Reason: "no watch delivered a change of the workload's keys",
 		}
 	}
@@ -127,7 +127,7 @@ type finding struct {
 }
 
 // verdicts returns a verdict for each finding, the earliest first.
-func (l Log) verdicts(findings []finding, faults []history.Span) (all []checker.Verdict) {
+func (l Log) verdicts(findings []finding, faults []history.FaultInterval) (all []checker.Verdict) {
 	slices.SortStableFunc(findings, func(a, b finding) int { return cmp.Compare(a.completeAt, b.completeAt) })
 	for _, f := range findings {
 		during := history.History{Faults: faults}.During(f.core.Ops[0].Invoke, f.completeAt)
@@ -145,7 +145,7 @@ func name(op *history.Op) string {
 	if op.In.F == history.Follow {
 		return fmt.Sprintf("watch %d%s", op.In.Value.Cursor().Watch, op.On())
 	}
-	return fmt.Sprintf("%s's %s%s", op.Who(), op.In, op.On())
+	return fmt.Sprintf("%s's %s%s", op.ClientName(), op.In, op.On())
 }
 
 // scan holds the state of one pass over a history.
@@ -196,7 +196,7 @@ func newScan(l Log, keys iter.Seq2[string, []history.Op], guesses ...guess) *sca
 
 // check compares the answers with the model. It reports whether the sequence is consistent. If that contradicts itself,
 // the answers that contradict it are no further bug, and are left out.
-func (s *scan) check(faults []history.Span) (isConsistent bool) {
+func (s *scan) check(faults []history.FaultInterval) (isConsistent bool) {
 	s.checkRising()
 	s.checkWatches()
 

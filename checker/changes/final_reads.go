@@ -19,7 +19,7 @@ func ShowsBatches(h history.History) bool {
 
 // checkFinalReads reports an acknowledged batch that no node shows in the end. If the batch may still arrive, it sets
 // s.doubt instead.
-func (s *scan) checkFinalReads(faults []history.Span) {
+func (s *scan) checkFinalReads(faults []history.FaultInterval) {
 	if s.Lag == 0 || len(s.findings) > 0 {
 		return
 	}
@@ -40,7 +40,7 @@ func (s *scan) checkFinalReads(faults []history.Span) {
 
 // findMissingBatch returns the last read of a range that lacks an acknowledged batch on every node, or nil. Only a
 // node's last read counts, and only if it follows all faults and batches.
-func (s *scan) findMissingBatch(faults []history.Span) (*history.Op, *mismatch) {
+func (s *scan) findMissingBatch(faults []history.FaultInterval) (*history.Op, *mismatch) {
 	quiet := -1                         // the position of the last fault or batch
 	acknowledged := map[string]uint64{} // the revision of each key's last batch
 	for _, f := range faults {

@@ -30,7 +30,7 @@ func (s *scan) isMissedDelete(op *history.Op) bool {
 func (s *scan) isCheckedRead(op *history.Op) bool {
 	switch op.In.F {
 	case history.Read, history.CAS:
-		return s.ReadRevisions && op.Looked()
+		return s.ReadRevisions && op.WasReadOnly()
 	case history.Range:
 		return s.ReadRevisions && op.Out.Value != Compacted
 	default:
@@ -42,7 +42,7 @@ func (s *scan) isCheckedRead(op *history.Op) bool {
 func (s *scan) viewOf(op *history.Op) view {
 	if op.In.F != history.Range {
 		v := view{op: op, rows: []history.Change{{Key: op.In.Key}}}
-		if op.Looked() {
+		if op.WasReadOnly() {
 			v.rows[0].Value = op.Out.Value
 		}
 		if op.In.F == history.Read && op.Out.Value != history.Absent {
@@ -124,7 +124,7 @@ func (s *scan) checkView(v view) {
 		}
 	}
 
-	if v.isPast || s.Lag > 0 && op.Looked() {
+	if v.isPast || s.Lag > 0 && op.WasReadOnly() {
 		floor = sighting{} // it may be stale
 	}
 

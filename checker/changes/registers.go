@@ -68,7 +68,7 @@ func ExcuseBatchKeys(v checker.Verdict, keys iter.Seq2[string, []history.Op]) ch
 		return v
 	}
 	return checker.Verdict{
-		Property: v.Property, Kind: checker.NotUnderstood, Summary: checker.NothingProved,
+		Property: v.Property, Kind: checker.NotUnderstood, Summary: checker.SummaryUnknown,
 		Reason: fmt.Sprintf("a batch changes %s, so only batches, range reads and watches may use that key",
 			history.ShowKey(updates[i].Key)),
 	}

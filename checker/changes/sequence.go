@@ -101,7 +101,7 @@ func hasOwnRevision(op *history.Op) bool {
 
 // addRequest notes the keys of op, and the updates that it may have made without returning their revision.
 func (s *scan) addRequest(op *history.Op) {
-	isPending := op.Outcome != history.Failed && !op.Looked() && !s.isMissedDelete(op) && !hasOwnRevision(op)
+	isPending := op.Outcome != history.Failed && !op.WasReadOnly() && !s.isMissedDelete(op) && !hasOwnRevision(op)
 	for _, u := range updatesOf(op) {
 		s.timelines[u.Key] = nil
 		if isPending {

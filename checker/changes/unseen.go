@@ -70,7 +70,7 @@ func (s *scan) noteExcuse(e excuse, observer *history.Op) {
 
 // searchUnseen returns a checked scan. If no guesses explain all answers, it is the one whose violation comes last. If
 // the search gives up, the scan has a doubt.
-func (l Log) searchUnseen(keys iter.Seq2[string, []history.Op], faults []history.Span) *scan {
+func (l Log) searchUnseen(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) *scan {
 	first := newScan(l, keys)
 	first.check(faults)
 	if len(first.findings) > 0 || !l.ReadRevisions {

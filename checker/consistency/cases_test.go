@@ -90,7 +90,7 @@ func TestOtherObjectsAreNotJudged(t *testing.T) {
 	} {
 		h := history.History{Ops: []history.Op{op}}
 		require.False(t, consistency.Applies(h))
-		require.Equal(t, "uuuuuuuu", statuses(consistency.Judge(context.Background(), h, history.Initial{},
+		require.Equal(t, "uuuuuuuu", statuses(consistency.Check(context.Background(), h, history.Initial{},
 			checker.Verdict{}, checker.Limits{})))
 	}
 }
@@ -99,18 +99,18 @@ func TestExceededLimitIsUnknown(t *testing.T) {
 	h := parse(t, examples[3].history+"\n3 w z 1\n4 w z 2\n3 r z 2\n4 r z 2")
 	v := checker.Verdict{Status: checker.Invalid, Reason: "It is not linearizable."}
 	ended, cancel := context.WithCancel(context.Background())
-	l := consistency.Judge(ended, h, history.Initial{}, v, checker.Limits{MemoryBytes: 1})
+	l := consistency.Check(ended, h, history.Initial{}, v, checker.Limits{MemoryBytes: 1})
 	require.Equal(t, "iuuuuuuv", statuses(l), "%+v", l.Verdicts)
 	golden.Says(t, l.Verdicts[2].Reason)
 	golden.Says(t, l.Verdicts[1].Reason)
-	swapped := consistency.Judge(ended, parse(t, "1 cas x 2 1\n2 cas x 1 2"), history.Initial{}, v,
+	swapped := consistency.Check(ended, parse(t, "1 cas x 2 1\n2 cas x 1 2"), history.Initial{}, v,
 		checker.Limits{MemoryBytes: 1})
 	require.Equal(t, "iuuuuuuu", statuses(swapped), "%+v", swapped.Verdicts)
 	cancel()
 	for range 12 { // long enough for the clock computation to check the context
 		h.Ops = append(h.Ops, h.Ops...)
 	}
-	l = consistency.Judge(ended, h, history.Initial{}, v, checker.Limits{})
+	l = consistency.Check(ended, h, history.Initial{}, v, checker.Limits{})
 	require.NotEqual(t, checker.Valid, l.Verdicts[1].Status)
 	golden.Says(t, l.Verdicts[2].Reason)
 }
@@ -119,7 +119,7 @@ func TestExceededLimitIsUnknown(t *testing.T) {
 func TestSequentialConsistencyTellsADeleteFromTheInitialValue(t *testing.T) {
 	h := parse(t, "1 w x -\n1 r y 5\n2 w y -\n2 r x 5")
 	notLinearizable := checker.Verdict{Status: checker.Invalid}
-	j := consistency.Judge(t.Context(), h, history.Initial{Every: "5"}, notLinearizable, checker.Limits{})
+	j := consistency.Check(t.Context(), h, history.Initial{Every: "5"}, notLinearizable, checker.Limits{})
 	require.Equal(t, checker.Valid, j.Of(consistency.Causal).Status)
 	require.Equal(t, checker.Invalid, j.Of(consistency.Sequential).Status)
 }

@@ -26,11 +26,11 @@ const (
 	Eventual          = "eventual"
 )
 
-// Judgement holds one verdict for each model, strongest first.
+// Result holds one verdict for each model, strongest first.
 //
-// A Judgement is stored in result.json, so its JSON names and those of Verdict must not change (see
+// A Result is stored in result.json, so its JSON names and those of Verdict must not change (see
 // docs/compatibility.md).
-type Judgement struct {
+type Result struct {
 	Verdicts []Verdict `json:"verdicts"`
 	// OmitsDeletedKeys is set if the weaker models were checked only on the keys that got no delete.
 	OmitsDeletedKeys bool `json:"omits_deleted_keys,omitempty"`
@@ -72,7 +72,7 @@ func deletesAsWrites(h history.History) (_ history.History, hadDeletes bool) {
 	return h, hadDeletes
 }
 
-// Judge checks h against each consistency model. "initial" holds the registers' initial values. Judge does not
+// Check checks h against each consistency model. "initial" holds the registers' initial values. Check does not
 // check linearizability itself: the caller passes that verdict in linearizable.
 //
 // Each process is one session. Failed operations are ignored. A write of unknown outcome counts only if
@@ -87,13 +87,13 @@ func deletesAsWrites(h history.History) (_ history.History, hadDeletes bool) {
 //
 // A check that runs out of time or memory gives the verdict Unknown. The check of eventual consistency always
 // runs to completion.
-func Judge(
+func Check(
 	ctx context.Context, h history.History, initial history.Initial, linearizable checker.Verdict, lim checker.Limits,
-) Judgement {
+) Result {
 	lim.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
 	h, _ = deletesAsWrites(h)
 	if !Applies(h) {
-		return unknownJudgement(
+		return unknownResult(
 			"weaker models are for histories of reads, writes and compare-and-sets of registers only")
 	}
 	verdicts := []Verdict{fromLinearizability(linearizable)}
@@ -114,7 +114,7 @@ func Judge(
 			verdicts[i] = Verdict{Model: verdicts[i].Model, Status: checker.Valid}
 		}
 	}
-	return Judgement{Verdicts: append(verdicts, checkEventual(h))}.TestedBy(h.Ops)
+	return Result{Verdicts: append(verdicts, checkEventual(h))}.TestedBy(h.Ops)
 }
 
 // budgetGiven names the limit that caused ctx to end, for use in a message. It returns "the memory given" or
@@ -135,8 +135,8 @@ func fromLinearizability(v checker.Verdict) Verdict {
 	return verdict
 }
 
-func unknownJudgement(reason string) Judgement {
-	var j Judgement
+func unknownResult(reason string) Result {
+	var j Result
 	for _, m := range definitions {
 		j.Verdicts = append(j.Verdicts, Verdict{Model: m.name, Reason: reason})
 	}
@@ -144,8 +144,8 @@ func unknownJudgement(reason string) Judgement {
 }
 
 // Of returns the verdict for a model. It is Unknown if the model was not checked.
-func (j Judgement) Of(model string) Verdict {
-	for _, v := range j.Verdicts {
+func (res Result) Of(model string) Verdict {
+	for _, v := range res.Verdicts {
 		if v.Model == model {
 			return v
 		}
@@ -157,14 +157,14 @@ func (j Judgement) Of(model string) Verdict {
 const noneHolds = "None of the weaker consistency models is known to hold."
 
 // Holds reports whether any model is known to hold.
-func (j Judgement) Holds() bool { return len(j.strongestModels(holds)) > 0 }
+func (res Result) Holds() bool { return len(res.strongestModels(holds)) > 0 }
 
 // Strongest returns a sentence that names the strongest model that holds. The four session guarantees are not
 // ranked among themselves. So if no stronger model holds, the sentence names all the session guarantees that
 // hold.
-func (j Judgement) Strongest() string {
-	if holding := j.strongestModels(holds); len(holding) > 0 {
-		return "Strongest model known to hold" + j.scope() + ": " + strings.Join(holding, ", ") + "."
+func (res Result) Strongest() string {
+	if holding := res.strongestModels(holds); len(holding) > 0 {
+		return "Strongest model known to hold" + res.scope() + ": " + strings.Join(holding, ", ") + "."
 	}
 	return noneHolds
 }
@@ -177,23 +177,23 @@ func (j Judgement) Strongest() string {
 // that it satisfies without a test. It goes on to explain a violated session guarantee, which is the most precise
 // diagnosis, or else the nearest violated model above all these. It never explains a violation of linearizability, which
 // is reported elsewhere.
-func (j Judgement) Summary() string {
-	first := slices.IndexFunc(j.Verdicts, isSatisfied)
+func (res Result) Summary() string {
+	first := slices.IndexFunc(res.Verdicts, isSatisfied)
 	if first < 0 {
 		return noneHolds
 	}
 
 	var clauses []string
-	if holding := j.strongestModels(holds); len(holding) > 0 {
-		clauses = append(clauses, "still holds"+j.scope()+": "+nounPhrases(holding))
+	if holding := res.strongestModels(holds); len(holding) > 0 {
+		clauses = append(clauses, "still holds"+res.scope()+": "+nounPhrases(holding))
 	}
-	untested := slices.DeleteFunc(j.strongestModels(isSatisfied), func(model string) bool { return holds(j.Of(model)) })
+	untested := slices.DeleteFunc(res.strongestModels(isSatisfied), func(model string) bool { return holds(res.Of(model)) })
 	if len(untested) > 0 {
 		clauses = append(clauses, "unbroken but untested: "+nounPhrases(untested))
 	}
 	text := textfmt.Capitalize(strings.Join(clauses, "; "))
 
-	if v, found := j.nearestBroken(first); found {
+	if v, found := res.nearestBroken(first); found {
 		return fmt.Sprintf("%s; %s is broken: %s", text, nounPhrase(v.Model), v.Reason)
 	}
 	return text + "."
@@ -201,13 +201,13 @@ func (j Judgement) Summary() string {
 
 // nearestBroken returns the verdict on a broken session guarantee, or else on the weakest broken model before the index
 // "satisfied". Linearizability does not count.
-func (j Judgement) nearestBroken(satisfied int) (Verdict, bool) {
-	for _, v := range j.Verdicts {
+func (res Result) nearestBroken(satisfied int) (Verdict, bool) {
+	for _, v := range res.Verdicts {
 		if v.Status == checker.Invalid && isSessionGuarantee(v.Model) {
 			return v, true
 		}
 	}
-	for _, v := range slices.Backward(j.Verdicts[:satisfied]) {
+	for _, v := range slices.Backward(res.Verdicts[:satisfied]) {
 		if v.Status == checker.Invalid && v.Model != Linearizable {
 			return v, true
 		}
@@ -215,8 +215,8 @@ func (j Judgement) nearestBroken(satisfied int) (Verdict, bool) {
 	return Verdict{}, false
 }
 
-func (j Judgement) scope() string {
-	if j.OmitsDeletedKeys {
+func (res Result) scope() string {
+	if res.OmitsDeletedKeys {
 		return " on the keys without deletes"
 	}
 	return ""
@@ -226,9 +226,9 @@ func isSatisfied(v Verdict) bool { return v.Status == checker.Valid }
 func holds(v Verdict) bool       { return isSatisfied(v) && !v.Untested }
 
 // strongestModels names the strongest models whose verdicts qualify.
-func (j Judgement) strongestModels(qualifies func(Verdict) bool) []string {
+func (res Result) strongestModels(qualifies func(Verdict) bool) []string {
 	var models []string
-	for _, v := range j.Verdicts {
+	for _, v := range res.Verdicts {
 		isStrongest := len(models) == 0 || isSessionGuarantee(models[0]) && isSessionGuarantee(v.Model)
 		if isStrongest && qualifies(v) {
 			models = append(models, v.Model)

@@ -49,7 +49,7 @@ func checkEventual(h history.History) Verdict {
 			verdict.Status, verdict.Ops = checker.Invalid, []history.Op{*a, *b}
 			verdict.Reason = fmt.Sprintf(
 				"After all writes of %s had ended, %s's last read found %s and %s's last read found %s.",
-				showKey(key), a.Who(), a.Out.Value, b.Who(), b.Out.Value)
+				showKey(key), a.ClientName(), a.Out.Value, b.ClientName(), b.Out.Value)
 			return verdict
 		}
 	}

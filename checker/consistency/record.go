@@ -290,7 +290,7 @@ func (r *record) traceRead(i int) {
 // possible writer, so that request failed or was refused.
 func (r *record) findDenied(a *access) []history.Op {
 	for _, op := range r.recorded {
-		isDenied := op.Outcome == history.Failed || op.Looked()
+		isDenied := op.Outcome == history.Failed || op.WasReadOnly()
 		if isDenied && op.In.Key == a.op.In.Key && op.In.Value == a.found && op.ID != a.op.ID {
 			return []history.Op{op}
 		}
@@ -318,7 +318,7 @@ func (r *record) describeWrite(i int) string {
 }
 
 // processName names the process of access i.
-func (r *record) processName(i int) string { return r.accesses[i].op.Who() }
+func (r *record) processName(i int) string { return r.accesses[i].op.ClientName() }
 
 // ops returns the operations of the given accesses, without duplicates. It skips negative indices, such as
 // the constants "initial" and unknownSource.

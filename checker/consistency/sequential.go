@@ -106,7 +106,7 @@ func (r *record) checkAsTransactions(ctx context.Context) Verdict {
 		panic("consistency: " + err.Error())
 	}
 	exam := isolation.Examine(h)
-	v := exam.Judge(ctx, isolation.SessionSerializable)[0]
+	v := exam.CheckLevels(ctx, isolation.SessionSerializable)[0]
 	switch v.Status {
 	case checker.Valid:
 		return Verdict{Model: Sequential, Status: checker.Valid}

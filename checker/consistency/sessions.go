@@ -29,7 +29,7 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 	if !Applies(h) {
 		return checker.Verdict{
 			Property: s.Name(),
-			Summary:  checker.NothingProved,
+			Summary:  checker.SummaryUnknown,
 			Reason:   "session guarantees are checked for reads, writes and compare-and-sets of registers only",
 		}
 	}
@@ -55,7 +55,7 @@ func (s sessions) Check(ctx context.Context, h history.History, lim checker.Limi
 				part.Evidence = violation.OfSessions(v.Reason, v.Ops, h.Faults)
 			}
 		case v.Status == checker.Unknown:
-			part.Summary = checker.NothingProved
+			part.Summary = checker.SummaryUnknown
 		}
 		parts = append(parts, part)
 	}

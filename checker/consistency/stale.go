@@ -86,7 +86,7 @@ func moveReadsFirst(ops []history.Op) []history.Op {
 // isReadOnly reports whether op cannot have changed the state.
 func isReadOnly(op history.Op) bool {
 	if op.In.F != history.Txn {
-		return op.Looked()
+		return op.WasReadOnly()
 	}
 	for m := range op.In.Value.Micros() {
 		if m.F != history.Read {
@@ -134,7 +134,7 @@ func restorePositions(c checker.Core, h history.History) *checker.Core {
 
 // describeFaults returns a sentence about the faults that were in force between the operations of c. It names
 // the last three that hit their nodes.
-func describeFaults(c checker.Core, inForce []history.Span) string {
+func describeFaults(c checker.Core, inForce []history.FaultInterval) string {
 	const most = 3
 	switch {
 	case len(inForce) == 0:

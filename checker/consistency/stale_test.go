@@ -190,7 +190,7 @@ read = 2            |-|`)
 	for i := range ops {
 		ops[i].Invoke, ops[i].Complete = 10*i, 10*i+1
 	}
-	h := history.History{Ops: ops, Faults: []history.Span{{Kind: "pause", Text: "pause n1", From: 3, To: 5}}}
+	h := history.History{Ops: ops, Faults: []history.FaultInterval{{Kind: "pause", Text: "pause n1", From: 3, To: 5}}}
 
 	v := consistency.StaleReads(linearizable.Of(models.Register{})).Check(t.Context(), h, checker.Limits{})
 	require.Contains(t, checker.CoreOf(v.Evidence).Sentences, "No fault was in force at that time.")

@@ -11,11 +11,11 @@ import (
 // others only read, no store can break "read your writes". This file finds the models that a history could not have
 // refuted, whatever the store had answered.
 
-// TestedBy returns j with [Verdict.Untested] set for each model that holds, but that ops do not put to the test. [Judge]
+// TestedBy returns res with [Verdict.Untested] set for each model that holds, but that ops do not put to the test. [Check]
 // applies it to the whole history. A run applies it again without its final reads, which wait for the replicas.
-func (j Judgement) TestedBy(ops []history.Op) Judgement {
-	if j.Of(Linearizable).Status == checker.Valid {
-		return j
+func (res Result) TestedBy(ops []history.Op) Result {
+	if res.Of(Linearizable).Status == checker.Valid {
+		return res
 	}
 
 	// A store whose replicas lag passes for sequential until a process looks for its own write.
@@ -35,15 +35,15 @@ func (j Judgement) TestedBy(ops []history.Op) Judgement {
 			"a process that reads one key and next writes another, and a process that reads them in the opposite order"},
 	}
 
-	j.Verdicts = slices.Clone(j.Verdicts)
-	for i, v := range j.Verdicts {
+	res.Verdicts = slices.Clone(res.Verdicts)
+	for i, v := range res.Verdicts {
 		test, hasTest := tests[v.Model]
 		if hasTest && !test.isMade && v.Status == checker.Valid {
-			j.Verdicts[i].Untested = true
-			j.Verdicts[i].Reason = "Nothing breaks it, but a test needs " + test.needs + "."
+			res.Verdicts[i].Untested = true
+			res.Verdicts[i].Reason = "Nothing breaks it, but a test needs " + test.needs + "."
 		}
 	}
-	return j
+	return res
 }
 
 // isPlainRead reports whether op is a successful read. A refused compare-and-set does not count: it takes the path of

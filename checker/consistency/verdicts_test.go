@@ -57,13 +57,13 @@ func parse(t *testing.T, text string) history.History {
 	return b.History(0)
 }
 
-func judge(h history.History) consistency.Judgement {
+func judge(h history.History) consistency.Result {
 	v := linearizable.Of(models.Register{}).Check(context.Background(), h, checker.Limits{})
-	return consistency.Judge(context.Background(), h, history.Initial{}, v, checker.Limits{})
+	return consistency.Check(context.Background(), h, history.Initial{}, v, checker.Limits{})
 }
 
 // statuses maps each model to its status, in letters: v, i or u.
-func statuses(l consistency.Judgement) string {
+func statuses(l consistency.Result) string {
 	var text strings.Builder
 	for _, r := range l.Verdicts {
 		text.WriteString(r.Status.String()[:1])

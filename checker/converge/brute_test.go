@@ -76,7 +76,7 @@ func drawSample(rng *rand.Rand, st store) sample {
 	drawn.History = s.history()
 	drawn.mainEnd = len(drawn.Ops) - lastReads
 	for _, op := range drawn.Ops {
-		if !op.In.F.Looks() {
+		if !op.In.F.IsRead() {
 			drawn.updates = append(drawn.updates, op)
 		} else if op.Outcome == acked {
 			drawn.reads = append(drawn.reads, op)

@@ -109,7 +109,7 @@ func (f finding) isViolation() bool { return f.culprit != nil }
 func (p property) Name() string { return "eventual " + p.noun }
 
 // Scan implements checker.Scanner.
-func (p property) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
+func (p property) Scan(keys keyedOps, faults []history.FaultInterval) checker.Verdict {
 	quiet, acknowledged := findQuiescence(keys, faults, p.update, p.Settle)
 	if p.regroup != nil {
 		keys = p.regroup(keys)
@@ -129,7 +129,7 @@ func (p property) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
 	// results of our stricter checks last.
 	v := checker.MergeKeys(p.Name(), append(parts, stricter...)...)
 	if v.Status != checker.Invalid && !acknowledged {
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+		v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 		v.Reason = "no " + p.update.Noun() + " was acknowledged, so no loss could show"
 	}
 	if v.Status == checker.Valid {
@@ -142,7 +142,7 @@ func (p property) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
 }
 
 // verdict converts the finding for one key to a verdict.
-func (p property) verdict(key string, f finding, faults []history.Span) checker.Verdict {
+func (p property) verdict(key string, f finding, faults []history.FaultInterval) checker.Verdict {
 	v := checker.Verdict{Property: p.Name(), Key: key, Kind: f.kind}
 	switch {
 	case f.isViolation():
@@ -155,7 +155,7 @@ func (p property) verdict(key string, f finding, faults []history.Span) checker.
 		}
 		v.Status, v.Summary, v.Reason, v.Evidence = checker.Invalid, summaries[f.kind], core.Sentences[0], core
 	case f.doubt != "":
-		v.Summary, v.Reason = checker.NothingProved, f.doubt
+		v.Summary, v.Reason = checker.SummaryUnknown, f.doubt
 	default:
 		v.Status = checker.Valid
 	}
@@ -164,7 +164,7 @@ func (p property) verdict(key string, f finding, faults []history.Span) checker.
 
 // newCore builds the evidence for the violation f. In the result, Core.Named lists the operations of f.others
 // first, and f.culprit last. [LostElement] relies on that order.
-func newCore(key string, f finding, faults []history.Span) *checker.Core {
+func newCore(key string, f finding, faults []history.FaultInterval) *checker.Core {
 	core := &checker.Core{Key: key, Sentences: []string{textfmt.Sentence(f.sentence)}, Culprit: *f.culprit}
 	for _, op := range f.others {
 		isNamed := slices.ContainsFunc(core.Named, func(named history.Op) bool { return named.ID == op.ID })
@@ -213,12 +213,12 @@ func (o object) of() string {
 
 // name returns a noun phrase for an operation on the object: "process 2's read of k1 on n1".
 func (o object) name(op *history.Op) string {
-	return op.Who() + "'s " + op.In.F.Noun() + o.of() + op.On()
+	return op.ClientName() + "'s " + op.In.F.Noun() + o.of() + op.On()
 }
 
 // nameLast returns a noun phrase for one of [object.lastReads]. Other clients may have read later.
 func (o object) nameLast(read *history.Op) string {
-	return read.Who() + "'s last read" + o.of() + read.On()
+	return read.ClientName() + "'s last read" + o.of() + read.On()
 }
 
 // succeeded returns the object's successful operations of kind f, such as its reads, sorted by invocation.

@@ -79,7 +79,7 @@ func sumAdds(o object) (adds counterAdds, doubt string) {
 		bounds = bounds.widen(delta)
 		limit := Range{-sumMax, sumMax}
 		if !ok || !limit.contains(delta) || !limit.contains(bounds.Low) || !limit.contains(bounds.High) {
-			return adds, fmt.Sprintf("%s's add of %s is no integer, or makes the sum too large", op.Who(), show(op.In.Value))
+			return adds, fmt.Sprintf("%s's add of %s is no integer, or makes the sum too large", op.ClientName(), show(op.In.Value))
 		}
 
 		sums := unionWithShifted(adds.sums[len(adds.ops)], delta)
@@ -181,7 +181,7 @@ func explainSum(o object, adds counterAdds, sums []Range, read *history.Op) find
 	f := finding{
 		kind: wrongFinalSum, culprit: read,
 		sentence: fmt.Sprintf("%s's final read%s%s, %s, returned %d, but the acknowledged adds sum to %d",
-			read.Who(), o.of(), read.On(), o.quiet.describeWait(read, history.Add), n, adds.acknowledged),
+			read.ClientName(), o.of(), read.On(), o.quiet.describeWait(read, history.Add), n, adds.acknowledged),
 	}
 	for _, add := range adds.ops {
 		if add.Outcome == history.OK {

@@ -46,7 +46,7 @@ type quiescence struct {
 // findQuiescence returns the instant by which all updates and faults had ended, and whether any update was
 // acknowledged. The updates are the operations of the kind updateKind, such as history.Add for a set.
 func findQuiescence(
-	keys keyedOps, faults []history.Span, updateKind history.Func, settle time.Duration,
+	keys keyedOps, faults []history.FaultInterval, updateKind history.Func, settle time.Duration,
 ) (q quiescence, acknowledged bool) {
 	q = quiescence{instant: instant{position: -1}, settle: settle, hadFaults: len(faults) > 0}
 	extend := func(end instant) { q.position, q.time = max(q.position, end.position), max(q.time, end.time) }
@@ -67,7 +67,7 @@ func findQuiescence(
 // isUpdate reports whether op is of the given kind, and may have taken effect. A compare-and-set is a kind of write.
 func isUpdate(op *history.Op, kind history.Func) bool {
 	isOfKind := op.In.F == kind || kind == history.Write && (op.In.F == history.CAS || op.In.F == history.Delete)
-	return isOfKind && op.Outcome != history.Failed && !op.Looked()
+	return isOfKind && op.Outcome != history.Failed && !op.WasReadOnly()
 }
 
 // settledSince reports whether "read" began at least Options.Settle after "at", so that the replicas had time

@@ -158,7 +158,7 @@ func (l *logHistory) record(e entry, op *history.Op) finding {
 // append of 7 on n1 got offset 3".
 func (l *logHistory) describeSlot(s slot) string {
 	if op := s.known; op.In.F == history.Append {
-		return fmt.Sprintf("%s's append of %s%s got offset %d%s", op.Who(), show(s.value), op.On(), s.offset, l.of())
+		return fmt.Sprintf("%s's append of %s%s got offset %d%s", op.ClientName(), show(s.value), op.On(), s.offset, l.of())
 	}
 	return fmt.Sprintf("%s returned %s at offset %d", l.name(s.known), show(s.value), s.offset)
 }
@@ -210,11 +210,11 @@ func (l *logHistory) checkOrigins() finding {
 				f.sentence += fmt.Sprintf("; that makes %d offsets, more than there were appends of it", len(twins)+1)
 			}
 		case len(appends) > 0:
-			f.sentence += fmt.Sprintf(" before %s began to append it", appends[0].Who())
+			f.sentence += fmt.Sprintf(" before %s began to append it", appends[0].ClientName())
 			f.others = appends[:1]
 		case len(l.appends[s.value]) > 0:
 			failed := l.appends[s.value][0]
-			f.sentence += fmt.Sprintf(", although %s's append of it%s failed", failed.Who(), failed.On())
+			f.sentence += fmt.Sprintf(", although %s's append of it%s failed", failed.ClientName(), failed.On())
 			f.others = []*history.Op{failed}
 		default:
 			f.sentence += ", which nobody appended" + toKey(l.key)
@@ -374,7 +374,7 @@ func (l *logHistory) explainEmptyFinalPoll(p poll, s *slot) finding {
 		kind: lostMessage, culprit: p.op,
 		others: append([]*history.Op{s.known}, l.mayHaveAppended(s.value)...),
 		sentence: fmt.Sprintf("%s, but %s's final poll%s from offset %d, %s, returned nothing",
-			l.describeSlot(*s), p.op.Who(), p.op.On(), p.from, l.quiet.describeWait(p.op, history.Append)),
+			l.describeSlot(*s), p.op.ClientName(), p.op.On(), p.from, l.quiet.describeWait(p.op, history.Append)),
 	}
 	if !slices.ContainsFunc(l.offsets, func(offset int64) bool { return !l.slots[offset].polled }) {
 		f.stricter = "it asks only that some poll returns each message, on any node"

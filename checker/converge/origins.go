@@ -33,12 +33,12 @@ type origins struct{ of history.Object }
 func (origins) Name() string { return "origins of values" }
 
 // Scan implements checker.Scanner.
-func (p origins) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
+func (p origins) Scan(keys keyedOps, faults []history.FaultInterval) checker.Verdict {
 	var spanning object // lasting watches, batches and range reads
 	for key, ops := range keys {
 		if len(ops) > 0 && ops[0].In.F.SpansKeys() {
 			spanning = object{key: key, ops: append(spanning.ops, ops...)}
-		} else if v := p.judge(object{key: key, ops: ops}, faults); v.Status != checker.Valid {
+		} else if v := p.verdictOn(object{key: key, ops: ops}, faults); v.Status != checker.Valid {
 			return v
 		}
 	}
@@ -53,10 +53,10 @@ func (p origins) Scan(keys keyedOps, faults []history.Span) checker.Verdict {
 			}
 		}
 	}
-	return p.judge(spanning, faults)
+	return p.verdictOn(spanning, faults)
 }
 
-func (p origins) judge(o object, faults []history.Span) checker.Verdict {
+func (p origins) verdictOn(o object, faults []history.FaultInterval) checker.Verdict {
 	v := checker.Verdict{Status: checker.Valid}
 	if f := p.check(o); f.isViolation() {
 		v = property{}.verdict(o.key, f, faults)
@@ -127,7 +127,7 @@ func (p origins) checkRead(o object, op *history.Op, read history.Micro, writes 
 		case len(writers) == n:
 			objection = " more often than it was written"
 		case writers[n].Invoke > op.Complete:
-			objection = fmt.Sprintf(" before %s began to write it", writers[n].Who())
+			objection = fmt.Sprintf(" before %s began to write it", writers[n].ClientName())
 		default:
 			earlier[v]++
 			continue
@@ -177,7 +177,7 @@ func stepsOf(op *history.Op) (steps []history.Micro) {
 		for v := range op.Out.Value.Versions() {
 			add(history.Read, v.Value)
 		}
-	case op.Looked(), f == history.Dequeue, f == history.Drain:
+	case op.WasReadOnly(), f == history.Dequeue, f == history.Drain:
 		add(history.Read, op.Out.Value)
 	case f == history.CAS:
 		add(history.Read, op.In.Expect)

@@ -113,10 +113,10 @@ func explainSetItem(o object, t *elementTable, read *history.Op, item int) findi
 	}
 	switch add := t.elements[index].add; {
 	case add.Outcome == history.Failed:
-		f.sentence += fmt.Sprintf(", although %s's add of it%s failed", add.Who(), add.On())
+		f.sentence += fmt.Sprintf(", although %s's add of it%s failed", add.ClientName(), add.On())
 		f.others = []*history.Op{add}
 	case read.Complete < add.Invoke:
-		f.sentence += fmt.Sprintf(" before %s began to add it", add.Who())
+		f.sentence += fmt.Sprintf(" before %s began to add it", add.ClientName())
 		f.others = []*history.Op{add}
 	default:
 		f.kind = repeatedElement
@@ -184,7 +184,7 @@ func explainLoss(o object, read *history.Op, lost []*element) finding {
 	if e.add.Outcome != history.OK {
 		proof, others = e.firstProof, append(others, e.firstProof)
 	}
-	fact := fmt.Sprintf("%s's %s of %s%s was acknowledged", proof.Who(), o.add, show(e.value), proof.On())
+	fact := fmt.Sprintf("%s's %s of %s%s was acknowledged", proof.ClientName(), o.add, show(e.value), proof.On())
 	if proof.In.F == history.Read {
 		fact = fmt.Sprintf("%s returned %s", o.name(proof), show(e.value))
 	}
@@ -196,6 +196,6 @@ func explainLoss(o object, read *history.Op, lost []*element) finding {
 		kind:    lostElement,
 		culprit: read, others: others, element: e.value,
 		sentence: fmt.Sprintf("%s, but %s's final read%s%s, %s, lacks %s",
-			fact, read.Who(), o.of(), read.On(), o.quiet.describeWait(read, o.add), lacks),
+			fact, read.ClientName(), o.of(), read.On(), o.quiet.describeWait(read, o.add), lacks),
 	}
 }

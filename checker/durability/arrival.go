@@ -21,9 +21,9 @@ func (l *lossFinder) findArrival(named history.Op, lost []history.Op) *history.O
 	for _, op := range l.Later {
 		isMissing := func(write history.Op) bool { return !l.shows(op, write) }
 		switch {
-		case op.Outcome == history.OK && op.Looked() && !slices.ContainsFunc(wanted, isMissing):
+		case op.Outcome == history.OK && op.WasReadOnly() && !slices.ContainsFunc(wanted, isMissing):
 			return &op
-		case op.Outcome != history.Failed && !op.Looked() && op.In.Value == named.In.Value:
+		case op.Outcome != history.Failed && !op.WasReadOnly() && op.In.Value == named.In.Value:
 			return nil // later reads may show this write instead
 		}
 	}
@@ -79,7 +79,7 @@ func (l *lossFinder) findAgreeingRead(write history.Op, later []history.Op) *his
 
 	for i, op := range extended.history.Ops[len(l.history.Ops):] {
 		isUnchanged := op.Out.Value == l.finalRead.Out.Value
-		isRead := op.Outcome == history.OK && op.Looked() && op.In.F != history.Watch
+		isRead := op.Outcome == history.OK && op.WasReadOnly() && op.In.F != history.Watch
 		if isRead && !isUnchanged && extended.agrees(op, write) {
 			return &later[i]
 		}
@@ -115,7 +115,7 @@ func appendShifted(ops, later []history.Op) []history.Op {
 }
 
 func mayHaveUpdated(op history.Op) bool {
-	return op.Outcome != history.Failed && !op.In.ReadOnly() && !op.Looked()
+	return op.Outcome != history.Failed && !op.In.ReadOnly() && !op.WasReadOnly()
 }
 
 // isArrivalInDoubt reports whether l.arrival found another value in the register than that of write. That value may have

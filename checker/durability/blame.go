@@ -135,7 +135,7 @@ func (l *lossFinder) isKept(write history.Op) bool {
 	lastReads := append(slices.Clone(l.otherReads), l.finalRead)
 	return slices.ContainsFunc(l.history.Ops, func(op history.Op) bool {
 		isLast := func(read history.Op) bool { return read.Node == op.Node && read.Invoke <= op.Invoke }
-		return op.Looked() && op.Invoke > write.Complete && slices.ContainsFunc(lastReads, isLast) && l.shows(op, write)
+		return op.WasReadOnly() && op.Invoke > write.Complete && slices.ContainsFunc(lastReads, isLast) && l.shows(op, write)
 	})
 }
 

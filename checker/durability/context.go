@@ -56,7 +56,7 @@ func (l *lossFinder) findGap(write history.Op, excused []history.Op) gap {
 // readsAfter returns the successful reads that began after write had ended, and before the final read.
 func (l *lossFinder) readsAfter(write history.Op) (reads []history.Op) {
 	for _, op := range l.history.Ops {
-		if op.Looked() && op.Outcome == history.OK && op.Invoke > write.Complete && op.Invoke < l.finalRead.Invoke {
+		if op.WasReadOnly() && op.Outcome == history.OK && op.Invoke > write.Complete && op.Invoke < l.finalRead.Invoke {
 			reads = append(reads, op)
 		}
 	}
@@ -134,7 +134,7 @@ func (g gap) describeCauses(h history.History, nodes []history.NodeID, finalRead
 		}
 		sentences = append(sentences, "In force "+period+": "+g.listFaults(h, between, nodes)+".")
 	}
-	earlier := slices.DeleteFunc(slices.Clone(h.During(g.write.Invoke, from)), func(s history.Span) bool {
+	earlier := slices.DeleteFunc(slices.Clone(h.During(g.write.Invoke, from)), func(s history.FaultInterval) bool {
 		return slices.Contains(between, s)
 	})
 	switch {
@@ -204,10 +204,10 @@ func (g gap) describeFailover(leaders []history.LeaderChange) (sentence string, 
 
 // listFaults lists the faults in the order in which they began. Of a long list it names the first fault that
 // hit a leader or a node of the gap's operations, and then those that hit the most nodes.
-func (g gap) listFaults(h history.History, faults []history.Span, nodes []history.NodeID) string {
+func (g gap) listFaults(h history.History, faults []history.FaultInterval, nodes []history.NodeID) string {
 	involved := append(leadersDuring(h.Leaders, g.seen.Invoke, g.missed.Invoke), g.seen.Node, g.missed.Node)
 	first := append(violation.Touching(faults, involved), faults[0])[0]
-	weight := func(s history.Span) int {
+	weight := func(s history.FaultInterval) int {
 		if s == first {
 			return math.MaxInt
 		}
@@ -216,8 +216,8 @@ func (g gap) listFaults(h history.History, faults []history.Span, nodes []histor
 		}))
 	}
 	faults = slices.Clone(faults)
-	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(weight(b), weight(a)) })
-	slices.SortFunc(faults[:min(len(faults), faultsShownMax)], func(a, b history.Span) int { return a.From - b.From })
+	slices.SortStableFunc(faults, func(a, b history.FaultInterval) int { return cmp.Compare(weight(b), weight(a)) })
+	slices.SortFunc(faults[:min(len(faults), faultsShownMax)], func(a, b history.FaultInterval) int { return a.From - b.From })
 	var clauses []string
 	for _, s := range faults {
 		clauses = append(clauses, s.Text+g.at(violation.StruckAt(s)))

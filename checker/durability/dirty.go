@@ -131,7 +131,7 @@ func newRegister(initial history.Value, ops []history.Op) *register {
 		case op.In.F != history.Read && op.In.F != history.Write && op.In.F != history.CAS:
 			return nil
 		case op.Outcome == history.Failed:
-		case !op.Looked():
+		case !op.WasReadOnly():
 			r.stored[op.In.Value] = append(r.stored[op.In.Value], &ops[i])
 			if op.In.F == history.CAS && op.Outcome == history.OK {
 				r.replaced[op.In.Expect] = true

@@ -30,12 +30,12 @@ func parseTimeline(drawing string, others ...int) []history.Op {
 }
 
 func TestDirtyReadIsDistinguishedFromStaleRead(t *testing.T) {
-	kill := []history.Span{{Kind: "kill", Text: "kill n1", From: 24, To: 27, Start: 12 * time.Second}}
+	kill := []history.FaultInterval{{Kind: "kill", Text: "kill n1", From: 24, To: 27, Start: 12 * time.Second}}
 	for _, test := range []struct {
 		says, drawing string
 		initial       history.Value
 		others        []int
-		faults        []history.Span
+		faults        []history.FaultInterval
 		want          int
 	}{
 		{"a newer value of the same node comes from an older one", `
@@ -55,7 +55,7 @@ read = 6                    |-|`, "", []int{4}, nil, 0},
 write 4     |-|
 write 5         |-?
 read = 5            |-|
-read = 4                |-|`, "", nil, []history.Span{{Kind: "kill", From: 23, To: history.Never}}, 0},
+read = 4                |-|`, "", nil, []history.FaultInterval{{Kind: "kill", From: 23, To: history.Never}}, 0},
 		{"every node shows the older value after all faults", `
 write 4     |-|
 write 5         |-?
@@ -131,7 +131,7 @@ read = 5            |-|
 cas 4 6                   |-|
 read = 6                      |-|`)
 	dirty := durability.DirtyReads("", history.History{Ops: ops,
-		Faults: []history.Span{{Kind: "kill", Text: "kill n1", From: 23, To: 25, Start: 12 * time.Second}}})
+		Faults: []history.FaultInterval{{Kind: "kill", Text: "kill n1", From: 23, To: 25, Start: 12 * time.Second}}})
 	require.Len(t, dirty, 1)
 	golden.Says(t, dirty[0].Sentences)
 }

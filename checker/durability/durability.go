@@ -82,7 +82,7 @@ func (r Replicas) Check(
 	switch core := l.find(); {
 	case l.doubt:
 		return checker.Verdict{
-			Property: propertyName, Key: key, Summary: checker.NothingProved,
+			Property: propertyName, Key: key, Summary: checker.SummaryUnknown,
 			Reason: fmt.Sprintf("key %s: whether a change is lost for good could not be checked in the time given",
 				history.ShowKey(key)),
 		}
@@ -158,7 +158,7 @@ func findGoneAnswer(key string, h history.History, nodes []history.NodeID) *chec
 
 // describeGone returns sentences about a key that disappeared in g. The first names the operations of g, and no others.
 // answer is the reply that came after the faults were healed.
-func (g gap) describeGone(faults []history.Span, answer history.Op) []string {
+func (g gap) describeGone(faults []history.FaultInterval, answer history.Op) []string {
 	healed := describeHealing(faults)
 	headline := g.missed.Subject() + " was told that what was stored is gone"
 	if g.missed.ID == answer.ID {
@@ -182,7 +182,7 @@ func (g gap) describeGone(faults []history.Span, answer history.Op) []string {
 //
 // A fault that cuts nodes off permanently is never healed. lastHeal treats it as healed at the position where
 // it begins, because those nodes no longer belong to the cluster.
-func lastHeal(faults []history.Span) int {
+func lastHeal(faults []history.FaultInterval) int {
 	healed := -1
 	for _, s := range faults {
 		if s.Kind == history.CutOffForGood {
@@ -196,11 +196,11 @@ func lastHeal(faults []history.Span) int {
 
 // describeHealing returns a phrase that says how far the cluster recovered. Only a majority did if some nodes
 // were cut off permanently.
-func describeHealing(faults []history.Span) string {
+func describeHealing(faults []history.FaultInterval) string {
 	if len(faults) == 0 {
 		return "in the end"
 	}
-	if slices.ContainsFunc(faults, func(s history.Span) bool { return s.Kind == history.CutOffForGood }) {
+	if slices.ContainsFunc(faults, func(s history.FaultInterval) bool { return s.Kind == history.CutOffForGood }) {
 		return "with a majority healed"
 	}
 	return "with all faults healed"

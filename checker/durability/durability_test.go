@@ -20,7 +20,7 @@ func TestGoneAfterHealIsViolation(t *testing.T) {
 		In: history.Input{F: history.Write, Key: "x", Value: "1"}, Outcome: history.OK, Node: "n1", Invoke: 0,
 		Complete: 1,
 	}
-	kill := history.Span{Kind: "kill", Text: "kill n1, n2, n3", From: 2, To: 5, Start: time.Second}
+	kill := history.FaultInterval{Kind: "kill", Text: "kill n1, n2, n3", From: 2, To: 5, Start: time.Second}
 	gone := func(invoke int) history.Op {
 		return history.Op{
 			Process: 3, Node: "n2", In: history.Input{F: history.Read, Key: "x"}, Outcome: history.Failed,
@@ -47,7 +47,7 @@ func TestGoneAfterHealIsViolation(t *testing.T) {
 		{"refused for another reason", []history.Op{write, refused}, checker.Valid},
 		{"nothing was acknowledged", []history.Op{doubtful, gone(6)}, checker.Valid},
 	} {
-		h := history.History{Ops: test.ops, Faults: []history.Span{kill}}
+		h := history.History{Ops: test.ops, Faults: []history.FaultInterval{kill}}
 		v := durability.Replicas{}.Check(t.Context(), nil, "x", h, checker.Limits{})
 		require.Equal(t, test.want, v.Status, test.says)
 		if v.Status == checker.Invalid {

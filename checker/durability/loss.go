@@ -133,7 +133,7 @@ func (l *lossFinder) swapsDeniedValue(core *checker.Core) bool {
 		}
 	}
 	return slices.ContainsFunc(l.history.Ops, func(op history.Op) bool {
-		isDenied := op.Outcome == history.Failed || op.In.F == history.CAS && op.Looked()
+		isDenied := op.Outcome == history.Failed || op.In.F == history.CAS && op.WasReadOnly()
 		return isDenied && swapped[op.In.Value]
 	})
 }
@@ -184,7 +184,7 @@ func (l *lossFinder) explain(core *checker.Core) *checker.Core {
 	if onset != g {
 		core.Loss.Onset = onset.loss()
 	}
-	core.Faults = slices.DeleteFunc(core.Faults, func(s history.Span) bool { return s.From > g.missed.Complete })
+	core.Faults = slices.DeleteFunc(core.Faults, func(s history.FaultInterval) bool { return s.From > g.missed.Complete })
 	return core
 }
 
@@ -197,7 +197,7 @@ func (l *lossFinder) findFinalRead() bool {
 	healed := lastHeal(l.history.Faults)
 	var reads []history.Op
 	for _, op := range l.history.Ops {
-		observes := op.Looked() || op.In.F == history.Drain
+		observes := op.WasReadOnly() || op.In.F == history.Drain
 		if observes && op.Outcome == history.OK && op.Invoke > healed {
 			reads = append(reads, op)
 		}
@@ -250,10 +250,10 @@ func (l *lossFinder) lastOfEachNode(reads []history.Op) (last []history.Op) {
 func (l *lossFinder) checkWithRead(read history.Op) checker.Verdict {
 	var ops []history.Op
 	for _, op := range l.history.Ops {
-		wasWronglyRefused := op.In.F == history.CAS && op.Looked() && l.replaced[op.In.Value]
+		wasWronglyRefused := op.In.F == history.CAS && op.WasReadOnly() && l.replaced[op.In.Value]
 		switch {
 		case op.ID == read.ID:
-		case op.Invoke > read.Complete, op.Looked() && !wasWronglyRefused:
+		case op.Invoke > read.Complete, op.WasReadOnly() && !wasWronglyRefused:
 			continue
 		case op.Outcome == history.Failed && !l.expected[op.In.Value]:
 			// A failed write had no effect, so drop it. The next case handles the exception: if a
@@ -361,7 +361,7 @@ func (l *lossFinder) describeLost(g gap) []string {
 	}
 	healed := describeHealing(l.history.Faults)
 
-	headline := fmt.Sprintf("%s: %s's %s%s was acknowledged, and ", became, g.write.Who(), g.write.In, g.write.On())
+	headline := fmt.Sprintf("%s: %s's %s%s was acknowledged, and ", became, g.write.ClientName(), g.write.In, g.write.On())
 	switch {
 	case !g.wasSeen():
 	case replacesValue(g.write) || l.isSum():
@@ -432,7 +432,7 @@ func (l *lossFinder) countLost(lost []history.Op, isPartial bool) []string {
 	if isPartial {
 		count = "at least " + count
 	}
-	return []string{textfmt.Sentence(fmt.Sprintf("%s; the first is %s's %s", count, lost[0].Who(), lost[0].In))}
+	return []string{textfmt.Sentence(fmt.Sprintf("%s; the first is %s's %s", count, lost[0].ClientName(), lost[0].In))}
 }
 
 // describeConflict returns sentences about a set of acknowledged writes that cannot all have taken effect. An
@@ -463,7 +463,7 @@ func readName(read history.Op) string {
 	if read.In.F == history.Poll {
 		return read.Request()
 	}
-	return read.Who() + "'s " + read.In.F.Noun() + read.On()
+	return read.ClientName() + "'s " + read.In.F.Noun() + read.On()
 }
 
 // describeResult returns a phrase for the value that a read returned, such as "it found 3".

@@ -44,7 +44,7 @@ func (l *lossFinder) lacks(read history.Op) func(write history.Op) bool {
 	}
 	var writers []history.Op // of the value that a register's read returned
 	for _, op := range l.history.Ops {
-		if !op.Looked() && op.Outcome != history.Failed && op.In.Value == read.Out.Value {
+		if !op.WasReadOnly() && op.Outcome != history.Failed && op.In.Value == read.Out.Value {
 			writers = append(writers, op)
 		}
 	}

@@ -17,11 +17,11 @@ import (
 
 // Certify returns a certificate for the verdicts. The certificate marks a level as unknown if no proof for that level
 // is found before ctx is done.
-func (e *Examination) Certify(ctx context.Context, verdicts []Verdict) certificate.Transactions {
-	c := certificate.Transactions{History: certificate.DigestTransactions(e.r.h)}
+func (an *Analysis) Certify(ctx context.Context, verdicts []Verdict) certificate.Transactions {
+	c := certificate.Transactions{History: certificate.DigestTransactions(an.r.h)}
 	for _, v := range verdicts {
 		l := certificate.Level{Level: string(v.Level), Status: certificate.Unknown, Reason: v.Reason}
-		isUndefined := e.r.h.Lists && v.Level.isRegistersOnly() && v.Level != ReadCommitted
+		isUndefined := an.r.h.Lists && v.Level.isRegistersOnly() && v.Level != ReadCommitted
 		switch {
 		case v.Status == checker.Valid && isUndefined:
 			l.Reason = "this level is defined for registers only"
@@ -31,7 +31,7 @@ func (e *Examination) Certify(ctx context.Context, verdicts []Verdict) certifica
 			l.Status, l.Order = certificate.Valid, certificate.Pack(v.Order())
 		case v.Status == checker.Invalid:
 			l.Reason = "the level does not allow the history, but no short proof of that was found"
-			l.Flaw, l.Cases = e.refute(ctx, v)
+			l.Flaw, l.Cases = an.refute(ctx, v)
 			if l.Flaw != nil || l.Cases != nil {
 				l.Status, l.Reason = certificate.Invalid, ""
 			} else if ctx.Err() != nil {
@@ -46,13 +46,13 @@ func (e *Examination) Certify(ctx context.Context, verdicts []Verdict) certifica
 // refute looks for a proof of the violation in v. It sets at most one of its results. flaw is the index in
 // History.Ops of a read that no order can explain. cases is a case analysis in which every case ends in a
 // cycle. Both are nil if it finds no proof.
-func (e *Examination) refute(ctx context.Context, v Verdict) (flaw *int32, cases []certificate.Case) {
-	h, why := e.r.h, Refutation{Flaw: v.Flaw}
+func (an *Analysis) refute(ctx context.Context, v Verdict) (flaw *int32, cases []certificate.Case) {
+	h, why := an.r.h, Refutation{Flaw: v.Flaw}
 	if v.Flaw == nil {
-		if cases := e.proveByDirectCycle(ctx, v); cases != nil {
+		if cases := an.proveByDirectCycle(ctx, v); cases != nil {
 			return nil, cases
 		}
-		why = e.explainSuspects(ctx, v)
+		why = an.explainSuspects(ctx, v)
 	}
 	core := why.Core
 	if why.Flaw != nil && why.Flaw.Op >= 0 {
@@ -92,8 +92,8 @@ func (e *Examination) refute(ctx context.Context, v Verdict) (flaw *int32, cases
 // proveByDirectCycle returns a proof of the violation that consists of a single cycle. It gets the cycle from
 // findDirectCycle, and converts it to the certificate's form in linear time. The result is nil if there is no
 // such cycle, or if the verifier would reject one of its steps.
-func (e *Examination) proveByDirectCycle(ctx context.Context, v Verdict) []certificate.Case {
-	f, h := e.findDirectCycle(ctx, v.Broken), e.r.h
+func (an *Analysis) proveByDirectCycle(ctx context.Context, v Verdict) []certificate.Case {
+	f, h := an.findDirectCycle(ctx, v.Broken), an.r.h
 	if f == nil {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (e *Examination) proveByDirectCycle(ctx context.Context, v Verdict) []certi
 		case s.Kind == InSession || s.Kind == InTime:
 			step.From, step.To = s.From, s.To
 		case s.Kind == WriteWrite && !h.Lists: // the second writer read the first one's value
-			step.Kind, step.To = certificate.WriteRead, e.r.findOp(s.To, txn.Read, s.Key, s.version)
+			step.Kind, step.To = certificate.WriteRead, an.r.findOp(s.To, txn.Read, s.Key, s.version)
 		}
 		if _, _, ok := follows(step); !ok {
 			return nil

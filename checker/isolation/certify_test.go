@@ -23,7 +23,7 @@ func TestMutatedCertificatesAreRejectedOrSound(t *testing.T) {
 		o := randomHistory(rng, seed%2 == 0)
 		h := o.history()
 		e := Examine(h)
-		for _, v := range e.Judge(t.Context(), Levels...) {
+		for _, v := range e.CheckLevels(t.Context(), Levels...) {
 			if v.Status == checker.Unknown || v.Status == checker.Valid && o.lists && v.Level.isRegistersOnly() {
 				continue
 			}
@@ -253,7 +253,7 @@ func TestNoProofAgainstValidLevel(t *testing.T) {
 	for seed := range uint64(600) {
 		o := randomHistory(rand.New(rand.NewPCG(seed, 4)), seed%2 == 0)
 		h := o.history()
-		for _, v := range Judge(t.Context(), h, Levels...) {
+		for _, v := range CheckLevels(t.Context(), h, Levels...) {
 			if v.Status != checker.Valid || o.lists && v.Level.isRegistersOnly() {
 				continue
 			}
@@ -340,7 +340,7 @@ func TestViolationsInLongerHistoriesAreProvedToo(t *testing.T) {
 			if lists && l.isRegistersOnly() {
 				continue
 			}
-			c := e.Certify(t.Context(), e.Judge(t.Context(), l))
+			c := e.Certify(t.Context(), e.CheckLevels(t.Context(), l))
 			proved[c.Levels[0].Status]++
 			require.NoError(t, levels.Certificate(h, c), "seed %d", seed)
 		}

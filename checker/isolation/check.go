@@ -35,7 +35,7 @@ type Options struct {
 // Result is the outcome of Check. It encodes to JSON as its Report.
 type Result struct {
 	Report
-	exam    *Examination // nil if the history was too large to examine
+	exam    *Analysis // nil if the history was too large to examine
 	h       *txn.History
 	initial history.Initial
 }
@@ -84,7 +84,7 @@ func Check(ctx context.Context, h *txn.History, o Options) (*Result, error) {
 func (r *Result) Certificate(ctx context.Context) certificate.Transactions {
 	exam := r.exam
 	if exam == nil { // every verdict is Unknown, so nothing has to be examined
-		exam = &Examination{r: &record{h: r.h}}
+		exam = &Analysis{r: &record{h: r.h}}
 	}
 	c := exam.Certify(ctx, r.Decisive)
 	c.Initial = r.initial

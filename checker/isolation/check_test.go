@@ -67,7 +67,7 @@ func TestCheckGivesTheVerdictAndItsCertificateHolds(t *testing.T) {
 func TestStopReasonFollowsContextCause(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(checker.ErrMemory)
-	require.Equal(t, outOfMemory, Judge(ctx, serial("wx1", "rx1"), Serializable)[0].Reason)
+	require.Equal(t, outOfMemory, CheckLevels(ctx, serial("wx1", "rx1"), Serializable)[0].Reason)
 }
 
 func TestALongCycleIsAbridgedAndProved(t *testing.T) {
@@ -90,7 +90,7 @@ func TestEachStepOfAnExplanationFollowsFromItsTransactions(t *testing.T) {
 	for seed := range uint64(1500) {
 		h := randomHistory(rand.New(rand.NewPCG(seed, 8)), seed%2 == 0).history()
 		e := Examine(h)
-		for _, v := range e.Judge(t.Context(), Levels...) {
+		for _, v := range e.CheckLevels(t.Context(), Levels...) {
 			if v.Status != checker.Invalid || v.Flaw != nil {
 				continue
 			}

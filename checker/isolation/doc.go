@@ -36,7 +36,7 @@
 //
 //   - A valid verdict carries an order that satisfies the level; see [Verdict.Order].
 //   - If some of a history's transactions violate a level by themselves (see [Part]), the whole history
-//     violates the level too. [Examination.Explain] relies on this when it explains a violation with a few
+//     violates the level too. [Analysis.Explain] relies on this when it explains a violation with a few
 //     transactions.
 //   - If several transactions wrote the same value, a read of that value may have seen any of them. The checker
 //     reports a violation only if the level is violated whichever writer the read saw. If the checker cannot

@@ -287,7 +287,7 @@ func TestEnginesSatisfyExactlyTheirLevel(t *testing.T) {
 					} else {
 						all++
 					}
-					for _, v := range Judge(t.Context(), runClients(rng, engineFor(level), lists, txns), Levels...) {
+					for _, v := range CheckLevels(t.Context(), runClients(rng, engineFor(level), lists, txns), Levels...) {
 						switch {
 						case lists && v.Level.isRegistersOnly():
 						case level.Implies(v.Level):

@@ -28,7 +28,7 @@ import (
 //     a violation.
 //
 // All three are nil if no reason was found, or if the reason depends on which of several writes of the same
-// value a read saw. [Examination.Describe] puts any Refutation into words, including these.
+// value a read saw. [Analysis.Describe] puts any Refutation into words, including these.
 type Refutation struct {
 	// Core holds the transactions that take part in the violation, as ascending indices in History.Txns.
 	Core   []int32
@@ -57,19 +57,19 @@ const caseDepthMax = 12
 //
 // Explain may fail to find any of these. The result then only lists, in its Core field, some transactions that
 // cannot be put in a valid order.
-func (e *Examination) Explain(ctx context.Context, v Verdict) Refutation {
+func (an *Analysis) Explain(ctx context.Context, v Verdict) Refutation {
 	switch {
 	case v.Flaw != nil:
-		return e.r.explainFlaw(v.Flaw)
+		return an.r.explainFlaw(v.Flaw)
 	case v.sources != nil:
-		return newSourceSearch(ctx, e.r.h, v.Broken).explain(v.sources, writersShownMax)
+		return newSourceSearch(ctx, an.r.h, v.Broken).explain(v.sources, writersShownMax)
 	case v.fromSourceSearch:
-		return newSourceSearch(ctx, e.r.h, v.Broken).explain(nil, 0)
+		return newSourceSearch(ctx, an.r.h, v.Broken).explain(nil, 0)
 	}
-	if f := e.findDirectCycle(ctx, v.Broken); f != nil {
+	if f := an.findDirectCycle(ctx, v.Broken); f != nil {
 		return *f
 	}
-	return e.explainSuspects(ctx, v)
+	return an.explainSuspects(ctx, v)
 }
 
 func (r *record) explainFlaw(f *Flaw) Refutation {
@@ -92,25 +92,25 @@ func misorderedRead(h *txn.History, f Flaw) int32 {
 
 // explainSuspects explains a violation with as few transactions as it can. It starts from v.Suspects, the
 // transactions that the check blamed when it found the violation.
-func (e *Examination) explainSuspects(ctx context.Context, v Verdict) Refutation {
+func (an *Analysis) explainSuspects(ctx context.Context, v Verdict) Refutation {
 	if ctx.Err() != nil && len(v.Suspects) <= smallCoreSize {
 		// The time is up, perhaps because the search for another isolation level took all of it. Explaining a
 		// handful of transactions takes almost no time, so do it anyway, with a context that is not cancelled.
-		late, few := context.WithoutCancel(ctx), withSources(e.r.h, v.Suspects...)
-		if len(few) <= 2*smallCoreSize && e.r.isViolatedBy(late, v.Broken, few, boundedSearch) {
-			return e.r.explainCore(late, v.Broken, few)
+		late, few := context.WithoutCancel(ctx), withSources(an.r.h, v.Suspects...)
+		if len(few) <= 2*smallCoreSize && an.r.isViolatedBy(late, v.Broken, few, boundedSearch) {
+			return an.r.explainCore(late, v.Broken, few)
 		}
 	}
-	return e.r.explainCore(ctx, v.Broken, e.r.growSuspects(ctx, v.Broken, v.Suspects))
+	return an.r.explainCore(ctx, v.Broken, an.r.growSuspects(ctx, v.Broken, v.Suspects))
 }
 
 // findDirectCycle tries to explain a violation of the isolation level l with a single dependency cycle, without
 // making any assumption about the order of writes. It prefers a short cycle, but the result may be of any
 // length. It returns nil if it finds none.
-func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation {
-	best := e.r.missedAppend(l)
-	if lostAppend(e.r.h, best) == none {
-		found, _ := e.findCycles(ctx)
+func (an *Analysis) findDirectCycle(ctx context.Context, l Level) *Refutation {
+	best := an.r.missedAppend(l)
+	if lostAppend(an.r.h, best) == none {
+		found, _ := an.findCycles(ctx)
 		for n := range found {
 			c := &found[n]
 			isShorter := best == nil || len(c.Steps) < len(best.Steps)
@@ -122,12 +122,12 @@ func (e *Examination) findDirectCycle(ctx context.Context, l Level) *Refutation 
 	if best == nil {
 		return nil
 	}
-	f := e.r.explainCycle(best)
+	f := an.r.explainCycle(best)
 	// At the weak isolation levels, a cycle that looks forbidden may in fact be allowed, because the rules also
 	// depend on details such as what a transaction had read earlier. So confirm the violation. Take the
 	// transactions on the cycle, add those that they read from, and check the level on this small history.
 	needsCheck := l.isRegistersOnly() || l == ReadUncommitted
-	if needsCheck && !e.r.isViolatedBy(ctx, l, withSources(e.r.h, f.Core...), boundedSearch) {
+	if needsCheck && !an.r.isViolatedBy(ctx, l, withSources(an.r.h, f.Core...), boundedSearch) {
 		return nil
 	}
 	return f
@@ -146,23 +146,23 @@ func (r *record) explainCycle(c *Cycle) *Refutation {
 // findCycles returns one example of each kind of cycle in the history, such as G1c or G-single. The example is
 // the shortest cycle of its kind. The map says, for each kind, how many strongly connected components contain
 // such a cycle. The result is cached.
-func (e *Examination) findCycles(ctx context.Context) ([]Cycle, map[Anomaly]int) {
-	if e.cycleCounts == nil {
+func (an *Analysis) findCycles(ctx context.Context) ([]Cycle, map[Anomaly]int) {
+	if an.cycleCounts == nil {
 		// All isolation levels share this cache, so compute it without assuming that a read-modify-write is
 		// atomic. The levels below snapshot isolation do not promise that.
-		e.cycleCache, e.cycleCounts = e.r.withoutAtomicUpdates().findCycles(ctx)
+		an.cycleCache, an.cycleCounts = an.r.withoutAtomicUpdates().findCycles(ctx)
 	}
-	return e.cycleCache, e.cycleCounts
+	return an.cycleCache, an.cycleCounts
 }
 
 // ExplainAmong explains why the given transactions violate l. It returns false if it finds no
 // violation.
-func (e *Examination) ExplainAmong(ctx context.Context, l Level, txns []int32) (Refutation, bool) {
+func (an *Analysis) ExplainAmong(ctx context.Context, l Level, txns []int32) (Refutation, bool) {
 	txns = sortUnique(slices.Clone(txns))
-	if !e.r.isViolatedBy(ctx, l, txns, exhaustiveSearch) {
+	if !an.r.isViolatedBy(ctx, l, txns, exhaustiveSearch) {
 		return Refutation{}, false
 	}
-	return e.r.explainCore(ctx, l, txns), true
+	return an.r.explainCore(ctx, l, txns), true
 }
 
 // txnsAfterDeadlineMax limits the work that is done after the context has ended. A violation with at most this

@@ -17,7 +17,7 @@ func TestRefutationsAreShownByCycles(t *testing.T) {
 	shown, bare := 0, map[Level]int{}
 	for seed := range uint64(2000) {
 		e := Examine(randomHistory(rand.New(rand.NewPCG(seed, 4)), seed%2 == 0).history())
-		for _, v := range e.Judge(t.Context(), Levels...) {
+		for _, v := range e.CheckLevels(t.Context(), Levels...) {
 			if v.Status != checker.Invalid || v.Flaw != nil {
 				continue
 			}

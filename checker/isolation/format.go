@@ -12,7 +12,7 @@ import (
 )
 
 // Explanation is a human-readable explanation of a violation, in standard database terms.
-// Examination.Describe builds it from a Refutation.
+// Analysis.Describe builds it from a Refutation.
 //
 // "senkei check --json" prints explanations as part of a Report, so the JSON names in this file must not change.
 type Explanation struct {
@@ -68,8 +68,8 @@ func newFormatter(h *txn.History, f Refutation, name func(i int32) string) forma
 }
 
 // Describe puts a refutation into words. It abridges a long one.
-func (e *Examination) Describe(f Refutation) Explanation {
-	t := newFormatter(e.r.h, f, coreNamer(f.Core))
+func (an *Analysis) Describe(f Refutation) Explanation {
+	t := newFormatter(an.r.h, f, coreNamer(f.Core))
 	explanation, cast := Explanation{}, f.Core[:min(len(f.Core), participantsMax)]
 	if f.Cycle != nil && len(f.Cycle.Steps) > stepsMax {
 		steps := f.Cycle.rotatedSteps()
@@ -134,8 +134,8 @@ func coreNamer(core []int32) func(i int32) string {
 }
 
 // Sentences describes a refutation in words. The function name supplies the name of each transaction.
-func (e *Examination) Sentences(f Refutation, name func(i int32) string) []string {
-	t := newFormatter(e.r.h, f, name)
+func (an *Analysis) Sentences(f Refutation, name func(i int32) string) []string {
+	t := newFormatter(an.r.h, f, name)
 	kind, sentences := t.describe(f)
 	if known, _, ok := strings.Cut(kind, " ("); ok || kind == string(LostUpdate) {
 		sentences[0] = known + ": " + sentences[0]

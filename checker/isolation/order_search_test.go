@@ -144,7 +144,7 @@ func TestSuspectsAreTheTransactionsOfTheConflict(t *testing.T) {
 		{r("y", "1"), r("x", "2")}, {r("y", "2"), r("x", "2")},
 		{w("z", "1")}, {w("z", "2")}, {r("z", "1")},
 	})
-	v := Judge(t.Context(), h, Serializable)[0]
+	v := CheckLevels(t.Context(), h, Serializable)[0]
 	require.Equal(t, checker.Invalid, v.Status)
 	require.Equal(t, []int32{0, 1, 2, 3, 4, 5}, v.Suspects)
 }

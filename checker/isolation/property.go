@@ -33,7 +33,7 @@ func (p property) Name() string { return p.level.Words() }
 // Check checks the transactions in h against p's level. The evidence of a violation is a small set of
 // transactions that shows it.
 func (p property) Check(ctx context.Context, h history.History, _ checker.Limits) checker.Verdict {
-	v := checker.Verdict{Property: p.Name(), Summary: checker.NothingProved}
+	v := checker.Verdict{Property: p.Name(), Summary: checker.SummaryUnknown}
 	transactions, err := txn.Of(h)
 	if err != nil {
 		v.Reason = err.Error()
@@ -44,13 +44,13 @@ func (p property) Check(ctx context.Context, h history.History, _ checker.Limits
 		return v
 	}
 	ids := txn.OpIDs(h)
-	return Examine(transactions).Report(ctx, p.level).Judged(func(i int32) history.Op { return h.Ops[ids[i]] })
+	return Examine(transactions).Report(ctx, p.level).ToVerdict(func(i int32) history.Op { return h.Ops[ids[i]] })
 }
 
-// Judged converts r to a checker.Verdict. If the verdict is a violation, Judged calls op to build the evidence:
+// ToVerdict converts r to a checker.Verdict. If the verdict is a violation, ToVerdict calls op to build the evidence:
 // op(i) must return the operation in the history that corresponds to transaction i.
-func (r Report) Judged(op func(i int32) history.Op) checker.Verdict {
-	v := checker.Verdict{Property: r.Level.Words(), Status: r.Verdict, Summary: checker.NothingProved}
+func (r Report) ToVerdict(op func(i int32) history.Op) checker.Verdict {
+	v := checker.Verdict{Property: r.Level.Words(), Status: r.Verdict, Summary: checker.SummaryUnknown}
 	switch r.Verdict {
 	case checker.Valid:
 		v.Summary = "the history has " + r.Level.Words()
@@ -73,7 +73,7 @@ func toEvidence(op func(i int32) history.Op, why Explanation) *checker.Core {
 	for _, role := range why.Cast {
 		is := op(role.Txn)
 		c.Ops = append(c.Ops, is)
-		c.Sentences = append(c.Sentences, role.Name+" is "+is.Who()+"'s transaction: "+role.Did+".")
+		c.Sentences = append(c.Sentences, role.Name+" is "+is.ClientName()+"'s transaction: "+role.Did+".")
 		c.Cast = append(c.Cast, checker.Role{ID: is.ID, Name: role.Name, Did: role.Did})
 	}
 	for _, cause := range why.Cycle {

@@ -130,7 +130,7 @@ func (s *sourceSearch) check() Verdict {
 	s.budget -= len(s.h.Ops) + 32
 	r := newRecord(s.h)
 	r.ambiguity = ""
-	return (&Examination{r: r}).checkIgnoringAmbiguousReads(s.ctx, s.level, boundedSearch)
+	return (&Analysis{r: r}).checkIgnoringAmbiguousReads(s.ctx, s.level, boundedSearch)
 }
 
 func (s *sourceSearch) isStopped() bool { return s.budget < 0 || s.ctx.Err() != nil }

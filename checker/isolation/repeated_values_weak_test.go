@@ -52,7 +52,7 @@ func TestWeakLevelsWithRepeatedValuesAgreeWithTryingEverySource(t *testing.T) {
 	seen := map[checker.Status]uint64{}
 	for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
 		o := randomHistoryWithValues(rand.New(rand.NewPCG(seed, 12)), false, 2+int(seed%2))
-		for _, v := range Judge(t.Context(), o.history(), PL2, ReadCommitted, ReadAtomic, Causal) {
+		for _, v := range CheckLevels(t.Context(), o.history(), PL2, ReadCommitted, ReadAtomic, Causal) {
 			if seen[v.Status]++; v.Status != checker.Unknown {
 				require.Equal(t, o.allowsSomeSources(v.Level), v.Status == checker.Valid,
 					"seed %d: %s: %+v", seed, v.Level, o.txs)

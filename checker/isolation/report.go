@@ -51,17 +51,17 @@ type Finding struct {
 
 // Report checks the requested level and explains its violations. If no level is requested, it checks all levels that
 // apply to the history.
-func (e *Examination) Report(ctx context.Context, asked Level) Report {
-	levels := levelsToCheck(e.r.h, asked)
-	report := Report{Level: levels[len(levels)-1], Transactions: len(e.r.h.Txns), Notes: slices.Clip(e.r.h.Notes)}
+func (an *Analysis) Report(ctx context.Context, asked Level) Report {
+	levels := levelsToCheck(an.r.h, asked)
+	report := Report{Level: levels[len(levels)-1], Transactions: len(an.r.h.Txns), Notes: slices.Clip(an.r.h.Notes)}
 	// First check the levels with a limited search, and explain any violations that it finds. If the
 	// exhaustive search ran first, one hard level could use up all the time and leave none for explanations.
-	verdicts := e.checkLevels(ctx, levels, boundedSearch)
-	e.announce(verdicts[len(verdicts)-1])
-	why := e.explainWeakest(ctx, verdicts, nil)
-	verdicts = e.checkLevels(ctx, levels, exhaustiveSearch)
-	e.announce(verdicts[len(verdicts)-1])
-	why = e.explainWeakest(ctx, verdicts, why)
+	verdicts := an.checkLevels(ctx, levels, boundedSearch)
+	an.announce(verdicts[len(verdicts)-1])
+	why := an.explainWeakest(ctx, verdicts, nil)
+	verdicts = an.checkLevels(ctx, levels, exhaustiveSearch)
+	an.announce(verdicts[len(verdicts)-1])
+	why = an.explainWeakest(ctx, verdicts, why)
 
 	holds := levelsWith(verdicts, checker.Valid)
 	report.Strongest = slices.DeleteFunc(slices.Clone(holds), func(l Level) bool {
@@ -77,14 +77,14 @@ func (e *Examination) Report(ctx context.Context, asked Level) Report {
 		}
 	}
 	if len(report.Weakest) > 0 {
-		e.addExplanations(ctx, &report, why)
+		an.addExplanations(ctx, &report, why)
 	}
-	if asked == ReadCommitted && !e.r.h.Lists {
+	if asked == ReadCommitted && !an.r.h.Lists {
 		outcome := map[checker.Status]string{checker.Valid: "holds", checker.Invalid: "is violated",
 			checker.Unknown: "is undecided"}
 		report.Notes = append(report.Notes, "on registers, read committed also forbids a read older than "+
 			"one before it; "+
-			"Elle's read-committed is the weaker --level pl-2, which "+outcome[e.checkExhaustively(ctx, PL2).Status])
+			"Elle's read-committed is the weaker --level pl-2, which "+outcome[an.checkExhaustively(ctx, PL2).Status])
 	}
 	if asked == ReadAtomic && report.Verdict == checker.Invalid {
 		report.Notes = append(report.Notes, "read atomic also requires a session to see its earlier writes; "+
@@ -94,10 +94,10 @@ func (e *Examination) Report(ctx context.Context, asked Level) Report {
 }
 
 // announce passes v to Options.OnVerdict, unless v is Unknown or a verdict has already been announced.
-func (e *Examination) announce(v Verdict) {
-	if e.onVerdict != nil && v.Status != checker.Unknown {
-		e.onVerdict(Answer{Level: v.Level, Verdict: v.Status})
-		e.onVerdict = nil
+func (an *Analysis) announce(v Verdict) {
+	if an.onVerdict != nil && v.Status != checker.Unknown {
+		an.onVerdict(Answer{Level: v.Level, Verdict: v.Status})
+		an.onVerdict = nil
 	}
 }
 
@@ -122,7 +122,7 @@ func weakestViolated(verdicts []Verdict) []Level {
 // explainWeakest explains why each of the weakest violated levels fails, and returns the refutations by
 // level. To avoid repeating work, it reuses the refutations in "earlier", which is the result of a previous
 // call or nil.
-func (e *Examination) explainWeakest(
+func (an *Analysis) explainWeakest(
 	ctx context.Context, verdicts []Verdict, earlier map[Level]Refutation,
 ) map[Level]Refutation {
 	why, weakest := map[Level]Refutation{}, weakestViolated(verdicts)
@@ -130,7 +130,7 @@ func (e *Examination) explainWeakest(
 		if f, done := earlier[v.Level]; done {
 			why[v.Level] = f
 		} else if slices.Contains(weakest, v.Level) {
-			why[v.Level] = e.Explain(ctx, v)
+			why[v.Level] = an.Explain(ctx, v)
 		}
 	}
 	return why
@@ -138,14 +138,14 @@ func (e *Examination) explainWeakest(
 
 // addExplanations fills in report.Why and report.Anomalies after a violation. The map "why" holds the
 // refutation of each level in report.Weakest.
-func (e *Examination) addExplanations(ctx context.Context, report *Report, why map[Level]Refutation) {
+func (an *Analysis) addExplanations(ctx context.Context, report *Report, why map[Level]Refutation) {
 	var refutations []Refutation
 	// A lost append (committed, but missing from later reads) causes many long cycles. Instead of those
 	// cycles, report just two transactions: the one that appended, and one whose read lacks the element.
 	lost := int32(none)
-	if missed := e.r.missedAppend(report.Level); len(e.r.flaws) == 0 && lostAppend(e.r.h, missed) != none {
-		lost = lostAppend(e.r.h, missed)
-		refutations = append(refutations, *e.r.explainCycle(missed))
+	if missed := an.r.missedAppend(report.Level); len(an.r.flaws) == 0 && lostAppend(an.r.h, missed) != none {
+		lost = lostAppend(an.r.h, missed)
+		refutations = append(refutations, *an.r.explainCycle(missed))
 	}
 	for _, l := range report.Weakest {
 		f := why[l]
@@ -157,15 +157,15 @@ func (e *Examination) addExplanations(ctx context.Context, report *Report, why m
 	}
 	// Two reads often disagree because one of them has an element that was rolled back.
 	isIncompatible := func(f Refutation) bool { return f.anomaly() == Incompatible }
-	aborted := slices.IndexFunc(e.r.flaws, func(f Flaw) bool { return f.Anomaly == AbortedRead })
+	aborted := slices.IndexFunc(an.r.flaws, func(f Flaw) bool { return f.Anomaly == AbortedRead })
 	if aborted >= 0 && report.Level != ReadUncommitted && slices.ContainsFunc(refutations, isIncompatible) {
-		refutations = append(refutations, e.r.explainFlaw(&e.r.flaws[aborted]))
+		refutations = append(refutations, an.r.explainFlaw(&an.r.flaws[aborted]))
 	}
-	_, cycles := e.findCycles(ctx)
+	_, cycles := an.findCycles(ctx)
 	count := maps.Clone(cycles)
-	maps.Copy(count, e.r.flawCount)
+	maps.Copy(count, an.r.flawCount)
 	for _, f := range refutations {
-		explanation := e.Describe(f)
+		explanation := an.Describe(f)
 		if !slices.ContainsFunc(report.Why, func(s Explanation) bool {
 			return slices.Equal(s.Sentences,
 				explanation.Sentences)
@@ -182,7 +182,7 @@ func (e *Examination) addExplanations(ctx context.Context, report *Report, why m
 	slices.SortFunc(report.Anomalies, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(b.Times, a.Times), cmp.Compare(a.Anomaly, b.Anomaly))
 	})
-	if count[Garbage] > 0 && e.r.h.Initial == nil {
+	if count[Garbage] > 0 && an.r.h.Initial == nil {
 		report.Notes = append(report.Notes,
 			"every key is taken to begin empty; if the keys began with a value, give it with --initial")
 	}

@@ -47,7 +47,7 @@ const windowCompletionsMax = 1 << 8
 // minimize.Ends(ops).
 func (p portfolio) refuteByWindows(ctx context.Context, ops []history.Op, ends []int) engine.Answer {
 	memory := p.limits.MemoryBytes - search.TimelineBytes(2*len(ops))
-	if !p.uses(checker.Windows) || memory < 0 || !p.Knows(ops) {
+	if !p.uses(checker.Windows) || memory < 0 || !p.Supports(ops) {
 		return engine.Undecided
 	}
 	last := len(ends) - 1

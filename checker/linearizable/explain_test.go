@@ -90,7 +90,7 @@ func TestPorcupinesPageMarksEveryViolation(t *testing.T) {
 		require.Equal(t, 1, strings.Count(script, `"IsCulprit":true`), about)
 		for _, op := range violation.Listed(core) {
 			require.True(t, strings.Contains(script, strconv.Quote(op.String())), "%s is missing: %s", op, about)
-			require.True(t, strings.Contains(script, strconv.Quote(op.Who())), about)
+			require.True(t, strings.Contains(script, strconv.Quote(op.ClientName())), about)
 		}
 	})
 }

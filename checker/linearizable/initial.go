@@ -74,7 +74,7 @@ func shiftOp(op *history.Op, by int) {
 	op.Complete = history.Shift(op.Complete, by)
 }
 
-func shiftFaults(faults []history.Span, by int) {
+func shiftFaults(faults []history.FaultInterval, by int) {
 	for i := range faults {
 		faults[i] = faults[i].Moved(by)
 	}

@@ -50,7 +50,7 @@ func (l linearizable) unknownReason(key string, operations, steps int, out outco
 	text := fmt.Sprintf("key %s: %d operations could not be checked in the time given", keyName(key), operations)
 	remedy := checker.MoreTime
 	switch out.Answer {
-	case engine.Undecided, engine.Silent:
+	case engine.Undecided, engine.GaveUp:
 		return fmt.Sprintf("key %s: the algorithm %s has no answer; let the others try as well",
 			keyName(key), l.limits.Algorithm), ""
 	case engine.OutOfMemory:

@@ -177,7 +177,7 @@ func requireOrder(t *testing.T, e *checker.Core) {
 
 func TestVerdictIsDeterministic(t *testing.T) {
 	forRandomHistories(t, 500, func(t *testing.T, ops []history.Op, _ bool) {
-		h := history.History{Ops: ops, Faults: []history.Span{{Kind: "kill", From: 1, To: 3}}}
+		h := history.History{Ops: ops, Faults: []history.FaultInterval{{Kind: "kill", From: 1, To: 3}}}
 		first, err := json.Marshal(register.Check(t.Context(), h, checker.Limits{}))
 		require.NoError(t, err)
 		second, err := json.Marshal(register.Check(t.Context(), h, checker.Limits{}))

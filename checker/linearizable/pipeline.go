@@ -26,7 +26,7 @@ import (
 func (l linearizable) CheckKey(ctx context.Context, key string, h history.History, lim checker.Limits) checker.Verdict {
 	l.limits = lim
 	l.limits.MemoryBytes = cmp.Or(lim.MemoryBytes, checker.DefaultMemoryBytes)
-	v := checker.Verdict{Property: l.Name(), Key: key, Summary: checker.NothingProved}
+	v := checker.Verdict{Property: l.Name(), Key: key, Summary: checker.SummaryUnknown}
 	operations := len(h.Ops)
 	h, steps, err := l.setUp(key, h)
 	if err != nil {
@@ -53,7 +53,7 @@ func (l linearizable) CheckKey(ctx context.Context, key string, h history.Histor
 		v.Reason, v.Evidence = core.Sentences[0], core
 	default:
 		v.Reason, v.Remedy = l.unknownReason(key, operations, steps, f.outcome)
-		if f.Answer == engine.Undecided || f.Answer == engine.Silent {
+		if f.Answer == engine.Undecided || f.Answer == engine.GaveUp {
 			v.Kind = checker.NoAnswer
 		}
 	}

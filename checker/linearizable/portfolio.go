@@ -111,7 +111,7 @@ func (p portfolio) search(ctx context.Context, ops []history.Op, stepsMax int) o
 		r.addCompetitor(r.depthFirst, weightDepth)
 		r.runSolo(ctx, len(ops)+soloExtraSteps)
 	}
-	if p.uses(checker.Windows) && r.winner == nil && p.Knows(ops) {
+	if p.uses(checker.Windows) && r.winner == nil && p.Supports(ops) {
 		for _, open := range p.cell.windowOpeners(ops) {
 			r.addCompetitor(relax.NewWindows(r.Timeline, lead, open), weightWindows)
 		}
@@ -177,7 +177,7 @@ func (co *competition) runSolo(ctx context.Context, steps int) {
 
 // isOver reports whether some engine has decided the history, or all engines have given up.
 func (co *competition) isOver() bool {
-	return co.winner != nil || co.allEndedWith(engine.Silent, engine.OutOfTime, engine.OutOfMemory)
+	return co.winner != nil || co.allEndedWith(engine.GaveUp, engine.OutOfTime, engine.OutOfMemory)
 }
 
 // allEndedWith reports whether every engine has stopped with one of the given answers.
@@ -244,9 +244,9 @@ func (co *competition) outcome() outcome {
 	switch {
 	case co.winner != nil:
 		out.Answer, out.engineName = co.winner.answer, co.winner.Name()
-	case co.allEndedWith(engine.Silent):
-		out.Answer = engine.Silent
-	case co.allEndedWith(engine.Silent, engine.OutOfMemory):
+	case co.allEndedWith(engine.GaveUp):
+		out.Answer = engine.GaveUp
+	case co.allEndedWith(engine.GaveUp, engine.OutOfMemory):
 		out.Answer = engine.OutOfMemory
 	}
 	for i, e := range co.Events {

@@ -15,7 +15,7 @@ import (
 	"senkei/internal/dev/golden"
 )
 
-func draw(t *testing.T, ops []history.Op, faults ...history.Span) string {
+func draw(t *testing.T, ops []history.Op, faults ...history.FaultInterval) string {
 	var page bytes.Buffer
 	h := history.History{Ops: ops, Faults: faults}
 	require.NoError(t, porcupine.Visualize(t.Context(), models.Register{}, checker.Limits{}, h, &page))
@@ -27,7 +27,7 @@ func TestVisualizeShowsOpsAndFaults(t *testing.T) {
 		{ID: 0, Process: 7, In: history.Input{F: history.Write, Key: "x", Value: `"</script>"`}, Outcome: history.OK, Invoke: 0, Complete: 2},
 		{ID: 1, Process: 9, In: history.Input{F: history.Read, Key: "x"}, Outcome: history.OK, Invoke: 3, Complete: 4},
 	}
-	page := draw(t, ops, history.Span{Kind: "kill", Text: "kill n2", From: 1, To: history.Never}, history.Span{Kind: "pause", From: 9, To: 10})
+	page := draw(t, ops, history.FaultInterval{Kind: "kill", Text: "kill n2", From: 1, To: history.Never}, history.FaultInterval{Kind: "pause", From: 9, To: 10})
 	require.Contains(t, page, "read of x = nothing")
 	require.Contains(t, page, "kill n2")
 	require.NotContains(t, page, "pause", "the fault came after all operations")

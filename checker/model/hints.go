@@ -35,10 +35,10 @@ func KindOf[S comparable](m Model[S]) func(op *history.Op) Kind {
 	return func(*history.Op) Kind { return Transforms }
 }
 
-// Knows reports whether c can say which values each operation in ops observes and stores. It returns false if
+// Supports reports whether c can say which values each operation in ops observes and stores. It returns false if
 // c.Access classifies any of the operations as [Transforms], an arbitrary change. It also returns false if c
 // is nil.
-func Knows[S comparable](c Cell[S], ops []history.Op) bool {
+func Supports[S comparable](c Cell[S], ops []history.Op) bool {
 	for i := range ops {
 		if c == nil || c.Access(&ops[i]).Kind == Transforms {
 			return false

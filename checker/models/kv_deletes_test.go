@@ -60,7 +60,7 @@ func TestOrderWithDeletesAgreesWithTheSearch(t *testing.T) {
 	for seed := range uint64(1000) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		h := historyWithDeletes(rng, 4, 60)
-		if op := &h.Ops[10+rng.IntN(50)]; op.Outcome == history.OK && op.Looked() {
+		if op := &h.Ops[10+rng.IntN(50)]; op.Outcome == history.OK && op.WasReadOnly() {
 			op.Out.Value = h.Ops[op.ID-rng.IntN(10)].In.Value
 		}
 		if op := &h.Ops[rng.IntN(60)]; op.In.F == history.Write { // repeat a value

@@ -19,7 +19,7 @@ func Written(op *history.Op) (all []history.Value) {
 				all = append(all, m.Value)
 			}
 		}
-	case !op.Looked() && op.In.Value != history.Absent:
+	case !op.WasReadOnly() && op.In.Value != history.Absent:
 		all = append(all, op.In.Value)
 	}
 	return all
@@ -41,7 +41,7 @@ func Found(op *history.Op) (all []history.Value) {
 		}
 	case op.In.F == history.CAS && op.Out.Swapped:
 		all = appendParts(all, op.In.Expect)
-	case op.In.F == history.CAS || op.In.F.Tells():
+	case op.In.F == history.CAS || op.In.F.RequiresResult():
 		all = appendParts(all, op.Out.Value)
 	}
 	return all

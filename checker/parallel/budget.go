@@ -44,7 +44,7 @@ func Exhausted(ctx context.Context) string {
 // OutOfBudget returns the Unknown verdict of a check that was abandoned because ctx ended.
 func OutOfBudget(ctx context.Context, property, key string) checker.Verdict {
 	v := checker.Verdict{
-		Property: property, Key: key, Summary: checker.NothingProved, Reason: "the time ran out", Remedy: checker.MoreTime,
+		Property: property, Key: key, Summary: checker.SummaryUnknown, Reason: "the time ran out", Remedy: checker.MoreTime,
 	}
 	if errors.Is(context.Cause(ctx), checker.ErrMemory) {
 		v.Reason, v.Remedy = "the memory ran out", checker.MoreMemory

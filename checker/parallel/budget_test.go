@@ -49,7 +49,7 @@ func TestATaskThatNeverBeganIsNotCalledStuck(t *testing.T) {
 		ctx, cancel := WithTimeLimit(t.Context(), time.Second)
 		defer cancel()
 		task := Task{
-			Judge: func(context.Context, checker.Limits) checker.Verdict { return <-stuck },
+			Check: func(context.Context, checker.Limits) checker.Verdict { return <-stuck },
 			Stuck: stuckVerdict("p", ""),
 		}
 		verdicts := make([]checker.Verdict, 2)

@@ -24,10 +24,10 @@ type Evidence struct {
 	// answers of that time weaken nothing.
 	StartUp time.Duration
 	// Restarts holds the times in which a node was down although its fault had ended. Only Start and End are set.
-	Restarts []history.Span
+	Restarts []history.FaultInterval
 	// Bursts holds the times in which the tester's own bursts of requests ended. Their failures do not count, but unlike
 	// a restart they excuse no silence.
-	Bursts []history.Span
+	Bursts []history.FaultInterval
 
 	isTruncated  bool // see history.Ignored.IsMissingEnd
 	succeeded    int
@@ -39,7 +39,7 @@ type Evidence struct {
 	delivered    bool // some poll returned an entry
 	service      service
 	unreadable   unreadableValues
-	faults       []history.Span
+	faults       []history.FaultInterval
 	// sets records, by key, whether a set was read after an element was added to it. Without such a read, a
 	// lost element would go unseen, so the history proves nothing.
 	//
@@ -83,7 +83,7 @@ func (e *Evidence) Add(op *history.Op) {
 	if op.Outcome == history.OK {
 		e.trackSet(op)
 	}
-	if op.In.F.Tells() && !mayBeRefusal(op) {
+	if op.In.F.RequiresResult() && !mayBeRefusal(op) {
 		e.lookups.add(op.Outcome == history.OK)
 	}
 	if op.In.F == history.Poll && !e.delivered {
@@ -129,7 +129,7 @@ func asksToRead(op *history.Op) bool {
 	if op.In.F == history.Txn {
 		return hasRead(op.In.Value)
 	}
-	return op.In.F.Tells()
+	return op.In.F.RequiresResult()
 }
 
 // observes reports whether an operation returned information about the store. That is true of a read, of a
@@ -143,7 +143,7 @@ func observes(op *history.Op) bool {
 	case op.In.F == history.CAS, op.In.F == history.Acquire, op.In.F == history.Release:
 		return true
 	default:
-		return op.In.F.Tells() || op.Out.Value != history.Absent || op.Out.Revision != 0
+		return op.In.F.RequiresResult() || op.Out.Value != history.Absent || op.Out.Revision != 0
 	}
 }
 
@@ -267,13 +267,13 @@ func (e *Evidence) DowngradeIfVacuous(p checker.Property, v checker.Verdict) che
 		evidence.observed = true // a user's own property may forbid a write, as that of a bounded queue does
 	}
 	if reason, remedy := evidence.Missing(model); reason != "" && v.Status != checker.Invalid {
-		isHarmless := v.Kind == checker.Interrupted || v.Kind == checker.ThinEvidence
+		isHarmless := v.Kind == checker.Interrupted || v.Kind == checker.InsufficientCoverage
 		namesCause := v.Status == checker.Unknown && v.Kind != "" && !isHarmless
 		if namesCause && remedy == checker.MoreService { // such as a node that exited
 			return v
 		}
-		v.Status, v.Summary, v.Reason, v.Remedy = checker.Unknown, checker.NothingProved, reason, remedy
-		v.Kind = checker.ThinEvidence
+		v.Status, v.Summary, v.Reason, v.Remedy = checker.Unknown, checker.SummaryUnknown, reason, remedy
+		v.Kind = checker.InsufficientCoverage
 		if remedy == checker.MoreRules {
 			v.Kind = checker.NotUnderstood
 		}

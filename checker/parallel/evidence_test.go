@@ -66,13 +66,13 @@ func historyOf(stretches ...stretch) (h history.History) {
 
 func TestValidNeedsEvidence(t *testing.T) {
 	const read, write = history.Read, history.Write
-	fault := func(from, to time.Duration) history.Span {
-		return history.Span{Start: from * time.Second, End: to * time.Second}
+	fault := func(from, to time.Duration) history.FaultInterval {
+		return history.FaultInterval{Start: from * time.Second, End: to * time.Second}
 	}
 	fallsSilent := []stretch{served(read, 2000, 0, 25), failed(read, 900, 25, 60), served(read, 4, 61, 62)}
 	for name, c := range map[string]struct {
 		ops    []stretch
-		faults []history.Span
+		faults []history.FaultInterval
 		want   checker.Remedy // empty if the evidence is enough
 	}{
 		"only writes":       {ops: []stretch{served(write, 9, 0, 1)}, want: checker.MoreReads},
@@ -93,9 +93,9 @@ func TestValidNeedsEvidence(t *testing.T) {
 
 		"falls silent": {ops: fallsSilent, want: checker.MoreService},
 		"stays silent between faults": {
-			ops: fallsSilent, faults: []history.Span{fault(24, 30), fault(35, 41), fault(46, 58)}, want: checker.MoreService,
+			ops: fallsSilent, faults: []history.FaultInterval{fault(24, 30), fault(35, 41), fault(46, 58)}, want: checker.MoreService,
 		},
-		"silent during one long fault": {ops: fallsSilent, faults: []history.Span{fault(24, 58)}},
+		"silent during one long fault": {ops: fallsSilent, faults: []history.FaultInterval{fault(24, 58)}},
 		"a shorter silence":            {ops: []stretch{served(read, 900, 0, 40), failed(read, 900, 40, 60)}},
 		"idle before the final reads":  {ops: []stretch{served(read, 50, 0, 5), failed(read, 50, 5, 6), served(read, 4, 90, 91)}},
 	} {
@@ -123,7 +123,7 @@ func TestUsersOwnPropertyNeedsNoRead(t *testing.T) {
 }
 
 func TestOneUnreadableValueIsEnoughUnlessAFaultCutItOff(t *testing.T) {
-	kill := []history.Span{{Start: 4 * time.Second, End: 6 * time.Second}}
+	kill := []history.FaultInterval{{Start: 4 * time.Second, End: 6 * time.Second}}
 	for _, c := range []struct {
 		kind     history.ErrorKind
 		second   int
@@ -158,7 +158,7 @@ func TestOnlyAFaultOnItsNodeCutsAnAnswerOff(t *testing.T) {
 		h := historyOf(stretch{
 			f: history.Read, outcome: history.Unknown, kind: history.ValueIncomplete, node: c.node, count: 1, from: 5, to: 5,
 		})
-		h.Faults = []history.Span{{Kind: "kill", Targets: c.targets, Start: 4 * time.Second, End: 6 * time.Second}}
+		h.Faults = []history.FaultInterval{{Kind: "kill", Targets: c.targets, Start: 4 * time.Second, End: 6 * time.Second}}
 		require.Equal(t, c.isExcused, Hold(h).Evidence.Unreadable() == "", "%+v", c)
 	}
 }
@@ -176,13 +176,13 @@ func TestASlowStartWeakensNoEvidence(t *testing.T) {
 }
 
 func TestABurstExcusesItsFailuresButNoSilence(t *testing.T) {
-	missing := func(ops []stretch, bursts ...history.Span) string {
+	missing := func(ops []stretch, bursts ...history.FaultInterval) string {
 		evidence := Hold(historyOf(ops...)).Evidence
 		evidence.Bursts = bursts
 		reason, _ := evidence.Missing(specs.Register.ID)
 		return reason
 	}
-	burst := history.Span{Start: 10 * time.Second, End: 40 * time.Second}
+	burst := history.FaultInterval{Start: 10 * time.Second, End: 40 * time.Second}
 
 	flooded := []stretch{served(history.Read, 150, 0, 60), failed(history.Read, 5000, 10, 12)}
 	require.Contains(t, missing(flooded), "hardly served")

@@ -187,7 +187,7 @@ func (h *History) Check(ctx context.Context, p checker.Property, lim checker.Lim
 		panic("judge: the property " + p.Name() + " needs the whole history")
 	}
 	task := Task{
-		Judge: func(ctx context.Context, lim checker.Limits) checker.Verdict { return p.Check(ctx, h.History, lim) },
+		Check: func(ctx context.Context, lim checker.Limits) checker.Verdict { return p.Check(ctx, h.History, lim) },
 		Stuck: stuckVerdict(p.Name(), ""),
 	}
 	return Run(ctx, lim, []Task{task})[0]

@@ -101,7 +101,7 @@ func (s *service) add(op *history.Op) {
 	if mayBeRefusal(op) {
 		return
 	}
-	if !op.In.F.Looks() {
+	if !op.In.F.IsRead() {
 		s.updates.add(served)
 	}
 	s.bySecond.of(second).add(served)
@@ -159,13 +159,13 @@ func isOftenUnclear(replies tally) bool {
 
 // describeThin says how the store hardly served, or returns "" if it served enough. Nodes that are starting
 // cannot be expected to serve.
-func (s *service) describeThin(start time.Duration, faults, restarts, bursts []history.Span) string {
+func (s *service) describeThin(start time.Duration, faults, restarts, bursts []history.FaultInterval) string {
 	all := s.requestsSince(start)
 	if all.served >= thinRequestsMin { // enough to judge the time between the restarts
 		all.unserved -= s.unservedDuring(slices.Concat(restarts, bursts))
 	}
 	faults = slices.Concat(faults, restarts)
-	slices.SortStableFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
+	slices.SortStableFunc(faults, func(a, b history.FaultInterval) int { return cmp.Compare(a.Start, b.Start) })
 	if all.total() >= thinRequestsMin && all.served < thinAnswersMax && 100*all.served < thinPercent*all.total() {
 		return fmt.Sprintf("the store hardly served: only %s of %s operations succeeded",
 			textfmt.Number(all.served), textfmt.Number(all.total()))
@@ -182,9 +182,9 @@ func (s *service) describeThin(start time.Duration, faults, restarts, bursts []h
 }
 
 // unservedDuring counts the requests that did not succeed in the seconds that begin within one of the spans.
-func (s *service) unservedDuring(spans []history.Span) (count int) {
+func (s *service) unservedDuring(spans []history.FaultInterval) (count int) {
 	for second, t := range s.bySecond.all {
-		if slices.ContainsFunc(spans, func(span history.Span) bool { return span.Start <= second && second < span.End }) {
+		if slices.ContainsFunc(spans, func(span history.FaultInterval) bool { return span.Start <= second && second < span.End }) {
 			count += t.unserved
 		}
 	}
@@ -218,7 +218,7 @@ func (s *service) dominantSilence(since time.Duration) (from, to time.Duration, 
 
 // timeWithout returns for how long between from and to none of the faults was in force. The faults must be in
 // order of their start.
-func timeWithout(faults []history.Span, from, to time.Duration) (free time.Duration) {
+func timeWithout(faults []history.FaultInterval, from, to time.Duration) (free time.Duration) {
 	for _, f := range faults {
 		free += max(0, min(f.Start, to)-from)
 		from = max(from, f.End)

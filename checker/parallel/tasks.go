@@ -20,15 +20,15 @@ import (
 
 // Task judges one key, or a whole history.
 type Task struct {
-	Judge func(ctx context.Context, lim checker.Limits) checker.Verdict
-	// Stuck is the fallback verdict. It is used if Judge is still running gracePeriod after time or memory
+	Check func(ctx context.Context, lim checker.Limits) checker.Verdict
+	// Stuck is the fallback verdict. It is used if Check is still running gracePeriod after time or memory
 	// ran out.
 	Stuck checker.Verdict
 }
 
 // Undecided returns an Unknown verdict.
 func Undecided(property, key, reason string) checker.Verdict {
-	return checker.Verdict{Property: property, Key: key, Summary: checker.NothingProved, Reason: reason}
+	return checker.Verdict{Property: property, Key: key, Summary: checker.SummaryUnknown, Reason: reason}
 }
 
 // stuckVerdict returns the verdict on a check whose model does not return.
@@ -44,12 +44,12 @@ func stuckVerdict(property, key string) checker.Verdict {
 // CheckKeys checks the given keys on all processors, within one shared memory budget. It looks up the operations of a
 // key only when it checks that key.
 func CheckKeys(
-	ctx context.Context, p checker.Keyed, lim checker.Limits, keys []string, lookup Lookup, faults []history.Span,
+	ctx context.Context, p checker.Keyed, lim checker.Limits, keys []string, lookup Lookup, faults []history.FaultInterval,
 ) checker.Verdict {
 	tasks := make([]Task, len(keys))
 	for i, key := range keys {
 		tasks[i].Stuck = stuckVerdict(p.Name(), key)
-		tasks[i].Judge = func(ctx context.Context, lim checker.Limits) checker.Verdict {
+		tasks[i].Check = func(ctx context.Context, lim checker.Limits) checker.Verdict {
 			ops, err := lookup(key)
 			if err != nil {
 				return Undecided(p.Name(), key, err.Error())
@@ -127,7 +127,7 @@ func runPending(
 	for range workers {
 		go func() {
 			for i := range queue {
-				answers <- answer{i, tasks[i].Judge(ctx, lim)}
+				answers <- answer{i, tasks[i].Check(ctx, lim)}
 			}
 		}()
 	}

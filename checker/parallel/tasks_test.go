@@ -104,13 +104,13 @@ func TestPorcupinesHardKeysDoNotHoldUpAnEasyOne(t *testing.T) {
 	defer timeUp()
 
 	// A hard key uses up a little memory at once, but with more it uses up the time.
-	hard := Task{Judge: func(_ context.Context, lim checker.Limits) checker.Verdict {
+	hard := Task{Check: func(_ context.Context, lim checker.Limits) checker.Verdict {
 		if lim.MemoryBytes > PorcupineBytesFirst {
 			timeUp()
 		}
 		return checker.Verdict{}
 	}}
-	easy := Task{Judge: func(ctx context.Context, _ checker.Limits) checker.Verdict {
+	easy := Task{Check: func(ctx context.Context, _ checker.Limits) checker.Verdict {
 		if ctx.Err() != nil {
 			return checker.Verdict{}
 		}

@@ -40,7 +40,7 @@ func (u *unreadableValues) addCertain(op *history.Op) {
 func (e *Evidence) Unreadable() string {
 	all := e.unreadable
 	for _, op := range e.unreadable.incomplete {
-		mayHaveCutOff := func(fault history.Span) bool {
+		mayHaveCutOff := func(fault history.FaultInterval) bool {
 			overlaps := fault.Start <= op.End && op.Start <= fault.End
 			return overlaps && violation.MayHit(fault, op.Node)
 		}

@@ -71,7 +71,7 @@ func noteOverdraft(h *parallel.History) []string {
 			for account, balance := range op.Out.Value.Entries() {
 				if strings.HasPrefix(string(balance), "-") {
 					return []string{fmt.Sprintf("A read of %s shows a negative balance: %s in the account %s. The model bank allows overdrafts.",
-						op.Who(), balance, account)}
+						op.ClientName(), balance, account)}
 				}
 			}
 		}

@@ -73,7 +73,7 @@ type Result struct {
 	Levels *isolation.Result
 	// Consistency says which weaker consistency models the history still satisfies. It is set only for a
 	// history of registers that is not linearizable; see [Input.WeakerModels].
-	Consistency *consistency.Judgement
+	Consistency *consistency.Result
 	// The Reservation field is a warning that a Valid verdict may be wrong, because the parser skipped a part
 	// of the file that could have changed it. It is a phrase for the user that begins with "Senkei ignored", or
 	// "" if there is nothing to warn about.
@@ -133,12 +133,12 @@ func (p plan) run(ctx context.Context, in *Input) (*Result, error) {
 	var err error
 	switch {
 	case in.Transactions != nil:
-		err = p.judgeLevels(ctx, r)
+		err = p.checkLevels(ctx, r)
 	case p.Level != "":
 		err = usagef("%s holds no transactions that --level could check; `senkei help transactions` has the formats",
 			in.source.name)
 	default:
-		err = p.judgeOperations(ctx, r)
+		err = p.checkOperations(ctx, r)
 	}
 	undecided := err == nil && r.Verdict.Status == checker.Unknown
 	if undecided && p.Property == nil && errors.Is(parallel.Ended(ctx), parallel.ErrInterrupted) {
@@ -239,10 +239,10 @@ func Render(ctx context.Context, write func(io.Writer) error) ([]byte, error) {
 	return page.Bytes(), err
 }
 
-// judgeOperations checks the operations against a model or a property, and fills in r. After a violation, it also looks
+// checkOperations checks the operations against a model or a property, and fills in r. After a violation, it also looks
 // for details that help the user: line numbers, weaker models that hold, and a hint. These details never change the
 // verdict.
-func (p plan) judgeOperations(ctx context.Context, r *Result) error {
+func (p plan) checkOperations(ctx context.Context, r *Result) error {
 	// The model key-value gives the same verdict, and rarely needs a search for it.
 	if p.spec.ID == specs.Register.ID && p.Property == nil && r.hasDeletes {
 		p.spec, r.DeletesAreApart = specs.KV, true
@@ -279,7 +279,7 @@ func (p plan) judgeOperations(ctx context.Context, r *Result) error {
 		doubt = unprovedViolation
 	}
 	if v.Status == checker.Invalid && doubt != "" {
-		v = checker.Verdict{Property: v.Property, Summary: checker.NothingProved, Reason: doubt}
+		v = checker.Verdict{Property: v.Property, Summary: checker.SummaryUnknown, Reason: doubt}
 		r.Verdict = v
 	}
 	p.reportRevisions(search, r)
@@ -342,7 +342,7 @@ func (p plan) addDetails(ctx context.Context, r *Result, property checker.Proper
 // any other history, or if the budget runs out before there is a result.
 func (in *Input) WeakerModels(
 	ctx context.Context, p checker.Property, v checker.Verdict, lim checker.Limits,
-) (*consistency.Judgement, error) {
+) (*consistency.Result, error) {
 	mayApply := in.DeletesAreApart || consistency.Applies(in.Ops.History)
 	if v.Status != checker.Invalid || !mayApply {
 		return nil, nil
@@ -359,8 +359,8 @@ func (in *Input) WeakerModels(
 
 	ctx, release := parallel.GuardMemory(ctx, lim)
 	defer release()
-	weaker, _ := parallel.Await(ctx, func() *consistency.Judgement {
-		judged := consistency.Judge(ctx, h, checker.InitialOf(p), v, lim)
+	weaker, _ := parallel.Await(ctx, func() *consistency.Result {
+		judged := consistency.Check(ctx, h, checker.InitialOf(p), v, lim)
 		final := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.Start >= in.MainPhase })
 		if final > 0 {
 			judged = judged.TestedBy(h.Ops[:final])

@@ -91,7 +91,7 @@ func extractKeys(h history.History) (history.History, bool) {
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		v := &op.Out.Value
-		if op.In.F.Asks() {
+		if op.In.F.TakesArgument() {
 			v, asked = &op.In.Value, true
 		}
 		key, rest, ok := v.Named()
@@ -103,7 +103,7 @@ func extractKeys(h history.History) (history.History, bool) {
 			return h, false
 		case ok && op.In.Key == "":
 			op.In.Key, *v = key, rest
-		case op.In.F.Asks():
+		case op.In.F.TakesArgument():
 			return h, false
 		default:
 			op.Outcome, op.Out = history.Failed, history.Output{} // the checker then ignores it

@@ -22,7 +22,7 @@ func (in *Input) doubtIfKeyIgnored(v checker.Verdict) checker.Verdict {
 	}
 	return checker.Verdict{
 		Property: v.Property,
-		Summary:  checker.NothingProved,
+		Summary:  checker.SummaryUnknown,
 		Reason: "there is a violation if all operations are on one object, but " + in.Account.Ignored[i].What +
 			" may name several",
 	}
@@ -73,7 +73,7 @@ func (p plan) mayViolateRevisions(ctx context.Context, in *Input) bool {
 		if ctx.Err() != nil {
 			return true
 		}
-		if !p.spec.Knows(history.History{Ops: ops}) {
+		if !p.spec.Supports(history.History{Ops: ops}) {
 			return false
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // This file checks a history of transactions against isolation levels, using package isolation. Histories of
-// other operations go through judgeOperations in check.go instead.
+// other operations go through checkOperations in check.go instead.
 
 // defaultBytesPerOp scales the default memory limit for a history of transactions. The limit is this many
 // bytes times the number of reads and writes, but at least checker.DefaultMemoryBytes.
@@ -20,8 +20,8 @@ import (
 // Transactions cannot be checked key by key, so the checker must hold every read and write in memory at once.
 const defaultBytesPerOp = 512
 
-// judgeLevels checks the transactions in r against isolation levels, and stores the outcome in r.
-func (p plan) judgeLevels(ctx context.Context, r *Result) error {
+// checkLevels checks the transactions in r against isolation levels, and stores the outcome in r.
+func (p plan) checkLevels(ctx context.Context, r *Result) error {
 	h := r.Transactions
 	missing, err := r.MissingEvidence(ctx, "")
 	if err != nil {
@@ -68,7 +68,7 @@ func (p plan) judgeLevels(ctx context.Context, r *Result) error {
 			return err
 		}
 	}
-	r.Verdict = r.Levels.Judged(operation)
+	r.Verdict = r.Levels.ToVerdict(operation)
 	return nil
 }
 

@@ -188,8 +188,8 @@ func admit(m specs.Spec, op *history.Op) error {
 			op.ID, op, m.ID, want.description)
 	}
 
-	// The completion may supply what the request lacks, which only Knows can see.
-	if err := m.Admit(op.In); err != nil && !m.Knows(history.History{Ops: []history.Op{*op}}) {
+	// The completion may supply what the request lacks, which only Supports can see.
+	if err := m.Admit(op.In); err != nil && !m.Supports(history.History{Ops: []history.Op{*op}}) {
 		return unsupportedOpError{fmt.Errorf("operation %d, %s, does not fit the model %s: %w", op.ID, op, m.ID, err)}
 	}
 	return nil
@@ -225,7 +225,7 @@ func suggestModels(h *parallel.History) string {
 	fit, hasWatches := specs.All(), false
 	for _, ops := range h.ByKey() {
 		hasWatches = hasWatches || slices.ContainsFunc(ops, func(op history.Op) bool { return op.In.F.SpansKeys() })
-		fit = slices.DeleteFunc(fit, func(m specs.Spec) bool { return !m.Knows(history.History{Ops: ops}) })
+		fit = slices.DeleteFunc(fit, func(m specs.Spec) bool { return !m.Supports(history.History{Ops: ops}) })
 	}
 	if len(fit) == 0 && hasWatches {
 		return "choose --workload lasting-watch"

@@ -118,8 +118,8 @@ func Named(name string) (Spec, bool) {
 	return all[i], true
 }
 
-// Knows reports whether the model supports every operation of h.
-func (s Spec) Knows(h history.History) bool {
+// Supports reports whether the model supports every operation of h.
+func (s Spec) Supports(h history.History) bool {
 	return !slices.ContainsFunc(h.Ops, func(op history.Op) bool { return !s.supports(op) })
 }
 

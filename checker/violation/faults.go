@@ -27,8 +27,8 @@ func Nodes(c *checker.Core) []history.NodeID {
 }
 
 // Touching returns the faults that may have hit any of the given nodes. The result is never nil.
-func Touching(faults []history.Span, nodes []history.NodeID) []history.Span {
-	touching := []history.Span{}
+func Touching(faults []history.FaultInterval, nodes []history.NodeID) []history.FaultInterval {
+	touching := []history.FaultInterval{}
 	for _, fault := range faults {
 		if slices.ContainsFunc(nodes, func(n history.NodeID) bool { return MayHit(fault, n) }) {
 			touching = append(touching, fault)
@@ -39,7 +39,7 @@ func Touching(faults []history.Span, nodes []history.NodeID) []history.Span {
 
 // Elsewhere returns a sentence that names faults which hit none of the nodes of a violation's operations. They
 // may still have caused it, for example by stopping a majority. A fault may have healed before the last operation.
-func Elsewhere(faults []history.Span) string {
+func Elsewhere(faults []history.FaultInterval) string {
 	const namedMax = 3
 	var texts []string
 	for _, fault := range faults {
@@ -71,7 +71,7 @@ func WithUnconfirmedFaults(v checker.Verdict) checker.Verdict {
 }
 
 // StruckAt returns the time at which a fault took effect. A crash first waits for its disk call.
-func StruckAt(fault history.Span) time.Duration {
+func StruckAt(fault history.FaultInterval) time.Duration {
 	if fault.Kind == "crash" {
 		return max(fault.Start, fault.SeenAt)
 	}
@@ -80,26 +80,26 @@ func StruckAt(fault history.Span) time.Duration {
 
 // MayHit reports whether the fault may have hit the node: it targets that node, or no node in particular. A node
 // without a name may be any node.
-func MayHit(fault history.Span, node history.NodeID) bool {
+func MayHit(fault history.FaultInterval, node history.NodeID) bool {
 	hits, hasTargets := targets(fault, node)
 	return hits || !hasTargets
 }
 
 // Hits reports whether the node is one of the fault's targets.
-func Hits(fault history.Span, node history.NodeID) bool {
+func Hits(fault history.FaultInterval, node history.NodeID) bool {
 	hits, _ := targets(fault, node)
 	return hits
 }
 
 // SurelyHits is like [Hits], but is false unless the history tells all of the fault's targets apart from the other
 // nodes. A description that is truncated does not, nor does another tool's list of a partition's sides.
-func SurelyHits(fault history.Span, node history.NodeID) bool {
+func SurelyHits(fault history.FaultInterval, node history.NodeID) bool {
 	hits, hasTargets := targets(fault, node)
 	hasUnknownSides := fault.Targets == history.Absent && fault.Kind == "partition" && !namesSides(fault.Text)
 	return hits && hasTargets && !hasUnknownSides
 }
 
-func targets(fault history.Span, node history.NodeID) (hits, hasTargets bool) {
+func targets(fault history.FaultInterval, node history.NodeID) (hits, hasTargets bool) {
 	if fault.Targets == history.Absent {
 		return readTargets(fault, node)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Sort orders verdicts so that the most informative violation comes first. See Compare.
-func Sort(verdicts []checker.Verdict, faults []history.Span) {
+func Sort(verdicts []checker.Verdict, faults []history.FaultInterval) {
 	slices.SortStableFunc(verdicts, func(a, b checker.Verdict) int { return Compare(a, b, faults) })
 }
 
@@ -22,7 +22,7 @@ func Sort(verdicts []checker.Verdict, faults []history.Span) {
 //
 // Among equals, staler reads come first: missing a 5 s old write outranks missing a 1 s old write. If there is
 // still a tie, the violation that happened earlier comes first.
-func Compare(a, b checker.Verdict, faults []history.Span) int {
+func Compare(a, b checker.Verdict, faults []history.FaultInterval) int {
 	x, y := rankOf(a, faults), rankOf(b, faults)
 	return cmp.Or(
 		cmp.Compare(x.relation, y.relation),
@@ -35,7 +35,7 @@ func Compare(a, b checker.Verdict, faults []history.Span) int {
 // offers only violations of the same kind that have a shorter proof, and that the faults explain as well.
 //
 // [Compare] leaves the length of a proof out, because the first violation gives a run its signature.
-func Simpler(v checker.Verdict, faults []history.Span) (all []checker.Verdict) {
+func Simpler(v checker.Verdict, faults []history.FaultInterval) (all []checker.Verdict) {
 	if v.Status != checker.Invalid || len(v.Parts) == 0 {
 		return nil
 	}
@@ -99,7 +99,7 @@ func proofLength(v checker.Verdict) int {
 // needsNoFault reports whether the violation in v was complete before the run's first fault began, so that no
 // fault can have caused it. A violation between two faults does not qualify, because it may be a late effect
 // of the earlier fault.
-func needsNoFault(v checker.Verdict, faults []history.Span) bool {
+func needsNoFault(v checker.Verdict, faults []history.FaultInterval) bool {
 	core := checker.CoreOf(v.Evidence)
 	// The faults are sorted by start time, so faults[0] is the earliest.
 	return core != nil && (len(faults) == 0 || core.Culprit.Complete < faults[0].From)
@@ -123,7 +123,7 @@ type rank struct {
 	position  int // position of the culprit's completion in the history
 }
 
-func rankOf(v checker.Verdict, faults []history.Span) rank {
+func rankOf(v checker.Verdict, faults []history.FaultInterval) rank {
 	core := checker.CoreOf(v.Evidence)
 	if core == nil {
 		return rank{relation: withoutProof}

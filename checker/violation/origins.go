@@ -121,7 +121,7 @@ func findUnwrittenValue(shown *checker.Core, recorded []history.Op) history.Valu
 
 // mayHaveStored reports whether op may have stored its value before reader ended.
 func mayHaveStored(op, reader history.Op) bool {
-	return op.Invoke < reader.Complete && op.Outcome != history.Failed && !op.In.ReadOnly() && !op.Looked()
+	return op.Invoke < reader.Complete && op.Outcome != history.Failed && !op.In.ReadOnly() && !op.WasReadOnly()
 }
 
 // MayLackInitialValue reports whether the violation in c may only show that a key did not begin empty. That is so if an
@@ -274,7 +274,7 @@ func writtenItems(op *history.Op) (items []item) {
 				items = append(items, item{m.Key, m.Value})
 			}
 		}
-	case !op.In.F.Looks() && op.In.Value != history.Absent:
+	case !op.In.F.IsRead() && op.In.Value != history.Absent:
 		items = append(items, item{op.In.Key, op.In.Value})
 	}
 	return items

@@ -77,7 +77,7 @@ func Listed(c *checker.Core) []history.Op {
 
 // OfSessions returns the evidence that ops break a model of sessions, such as causal consistency, for the given reason.
 // The operations may be on several keys, and must not be empty. faults lists those of the run.
-func OfSessions(reason string, ops []history.Op, faults []history.Span) *checker.Core {
+func OfSessions(reason string, ops []history.Op, faults []history.FaultInterval) *checker.Core {
 	ops = Distinct(ops...)
 	last := ops[len(ops)-1]
 	for _, op := range ops {
@@ -194,7 +194,7 @@ func Annotate(c *checker.Core) []string {
 		if shown.Key != "" && op.In.Key != shown.Key {
 			// The first sentence need not name the value. It may be about the revision that a watch returned with it.
 			insert(fmt.Sprintf("The %s found a value that another key got, by %s's %s%s.",
-				shown.Culprit.In.F.Noun(), op.Who(), op.In, op.On()))
+				shown.Culprit.In.F.Noun(), op.ClientName(), op.In, op.On()))
 		}
 	}
 	for _, op := range shown.Named {

@@ -20,7 +20,7 @@ import (
 //
 // hasTargets is false if the description names no node, or is truncated. Given the node "n2", any word that
 // starts with "n" and a digit counts as a name.
-func readTargets(fault history.Span, node history.NodeID) (hits, hasTargets bool) {
+func readTargets(fault history.FaultInterval, node history.NodeID) (hits, hasTargets bool) {
 	if node == "" {
 		return false, false
 	}

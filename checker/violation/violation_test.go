@@ -39,17 +39,17 @@ func TestAFaultHitsTheNodesThatItsDescriptionTargets(t *testing.T) {
 		kind, _, _ := strings.Cut(text, ":")
 		var hit []string
 		for node := range strings.FieldsSeq(all) {
-			if violation.MayHit(history.Span{Kind: kind, Text: text}, history.NodeID(node)) {
+			if violation.MayHit(history.FaultInterval{Kind: kind, Text: text}, history.NodeID(node)) {
 				hit = append(hit, node)
 			}
 		}
 		require.Equal(t, want, strings.Join(hit, " "), text)
 	}
-	require.True(t, violation.MayHit(history.Span{Text: "kill n1"}, ""), "an unknown node may be any node")
+	require.True(t, violation.MayHit(history.FaultInterval{Text: "kill n1"}, ""), "an unknown node may be any node")
 }
 
 // staleRead checks a key that is written on n2 and then read as empty on node. Positions are milliseconds.
-func staleRead(t *testing.T, key string, written, read int, node history.NodeID, faults []history.Span) checker.Verdict {
+func staleRead(t *testing.T, key string, written, read int, node history.NodeID, faults []history.FaultInterval) checker.Verdict {
 	op := func(id, at int, node history.NodeID, in history.Input, out history.Value) history.Op {
 		start := time.Duration(at) * time.Millisecond
 		return history.Op{
@@ -66,7 +66,7 @@ func staleRead(t *testing.T, key string, written, read int, node history.NodeID,
 	return v
 }
 
-var faults = []history.Span{
+var faults = []history.FaultInterval{
 	{ID: 1, Kind: "partition", Text: "partition: n1 cut off from n2, n3", From: 100, To: 200},
 	{ID: 2, Kind: "pause", Text: "pause n2", From: 300, To: 400},
 }

@@ -147,7 +147,7 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 		return strings.Join(sentences, " ")
 	}
 	for range 50 {
-		core := &checker.Core{Sentences: []string{prose("Cause")}, Faults: []history.Span{{Text: "kill n1"}}}
+		core := &checker.Core{Sentences: []string{prose("Cause")}, Faults: []history.FaultInterval{{Text: "kill n1"}}}
 		for range rng.IntN(15) {
 			core.Sentences = append(core.Sentences, prose("Detail"))
 		}
@@ -173,7 +173,7 @@ func TestALongVerdictKeepsItsEssentialsAndWholeSentences(t *testing.T) {
 }
 
 func TestACauseWithoutAnEndPointsToVerbose(t *testing.T) {
-	v := verdicttext.New(checker.Unknown, "UNKNOWN", checker.NothingProved)
+	v := verdicttext.New(checker.Unknown, "UNKNOWN", checker.SummaryUnknown)
 	v.Add(verdicttext.RankEssential, "  n1 logged%s", strings.Repeat(" word", 290))
 	require.Contains(t, printShort(v), "--verbose")
 	requireShortVerdict(t, cli.ExitUnknown, printShort(v))

@@ -160,7 +160,7 @@ func printViolation(out io.Writer, h history.History, k certificate.Key) {
 		if op.Complete > v.Cut {
 			op.Outcome, op.Out = history.Unknown, history.Output{}
 		}
-		terminal.PrintLine(out, "    operation %d, %s: %s", id, op.Who(), textfmt.Shorten(op.String(), terminal.SentenceRunes))
+		terminal.PrintLine(out, "    operation %d, %s: %s", id, op.ClientName(), textfmt.Shorten(op.String(), terminal.SentenceRunes))
 	}
 }
 

@@ -61,19 +61,19 @@ type LockStaller interface {
 	StallAtLocks(ctx context.Context, oneIn int, nodes ...history.NodeID) error
 }
 
-// Motion says whether a node's processes are running, paused or stopped.
-type Motion string
+// ProcessState says whether a node's processes are running, paused or stopped.
+type ProcessState string
 
 const (
-	Running Motion = "running" // all are running
-	Frozen  Motion = "frozen"  // all exist and are paused
-	Stopped Motion = "stopped" // none exists
-	Mixed   Motion = "mixed"   // their states differ
+	Running ProcessState = "running" // all are running
+	Frozen  ProcessState = "frozen"  // all exist and are paused
+	Stopped ProcessState = "stopped" // none exists
+	Mixed   ProcessState = "mixed"   // their states differ
 )
 
-// Condition is the state of a node's processes, as reported by the operating system.
-type Condition struct {
-	Motion Motion
+// NodeState is the state of a node's processes, as reported by the operating system.
+type NodeState struct {
+	State ProcessState
 	// Lives identifies the node's current processes. It is an opaque string, not a count. Compare two values to
 	// detect a restart, even one by something other than Senkei, such as a supervisor.
 	Lives string
@@ -93,5 +93,5 @@ type Condition struct {
 // Inspector asks the operating system for the state of a node's processes. The answer does not come from the
 // node, or from the code that starts and stops it, so it can confirm that a fault took effect.
 type Inspector interface {
-	Inspect(ctx context.Context, n history.NodeID) (Condition, error)
+	Inspect(ctx context.Context, n history.NodeID) (NodeState, error)
 }

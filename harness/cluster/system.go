@@ -352,8 +352,8 @@ type Status struct {
 	UnknownLeader string `json:"-"`
 	// Term is the node's election term. It is 0 if the system has no terms, and the harness then numbers the
 	// successive leaders itself.
-	Term  uint64 `json:"term"`
-	Leads bool   `json:"leads,omitempty"` // the node believes that it is the leader
+	Term     uint64 `json:"term"`
+	IsLeader bool   `json:"leads,omitempty"` // the node believes that it is the leader
 
 	Commit  uint64 `json:"commit"`  // highest index known to be committed
 	Applied uint64 `json:"applied"` // highest index reflected in State

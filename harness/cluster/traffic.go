@@ -131,21 +131,21 @@ type LinkTest struct {
 	Kind    string        // kind of message to send, if the runtime distinguishes kinds
 	Over    time.Duration // period over which the packets are spread; 0 sends them all at once
 	// If Connect is true, the LinkTester opens a connection over each link instead of sending packets. An accepted
-	// connection is reported as one received packet (LinkResult.Heard is 1).
+	// connection is reported as one received packet (LinkResult.Received is 1).
 	Connect bool
 }
 
-// LinkResult is the result of a test on one link.
+// LinkResult is the result of a test on one link. Its JSON is a part of the agent's protocol.
 type LinkResult struct {
-	Link      Link
-	Sent      int
-	Heard     int           // distinct packets received
-	Twice     int           // duplicates received
-	Overtaken int           // packets that arrived after one sent later
-	Corrupted int           // packets with wrong bits; not counted in Heard
-	Delay     time.Duration // median latency of received packets, minus a healthy link's if that is known
-	Reset     bool          // the connection was refused or reset
-	Rate      int           // kbit/s between the first and last packets received; 0 if fewer than two arrived
+	Link       Link
+	Sent       int
+	Received   int           `json:"Heard"` // distinct packets received
+	Duplicates int           `json:"Twice"` // duplicates received
+	Overtaken  int           // packets that arrived after one sent later
+	Corrupted  int           // packets with wrong bits; not counted in Received
+	Delay      time.Duration // median latency of received packets, minus a healthy link's if that is known
+	Reset      bool          // the connection was refused or reset
+	Rate       int           // kbit/s between the first and last packets received; 0 if fewer than two arrived
 	// The Around field is set if the two nodes have a direct connection that goes around the runtime's proxies, so
 	// that network faults have no effect on it. It describes the connection, for example "from 127.0.0.1:4001 to
 	// 127.0.0.1:4002". It is empty if the runtime knows of none.

@@ -53,7 +53,7 @@ func (o *OrderTrial) correct(all signature.Failures) (corrected signature.Failur
 		switch isExplained := slices.ContainsFunc(o.Explained, s.SameSymptom); {
 		case s.Fault == signature.UnorderedPowerCut && !isExplained:
 			s.Fault = signature.PowerCut
-		case f.Incidental && s.Fault == "": // its line is the same beside any failure
+		case f.Secondary && s.Fault == "": // its line is the same beside any failure
 		case s.MayNeedBrokenOrder() && isExplained && !all[:i].HasSymptom(*s):
 			s.Fault = signature.UnorderedPowerCut
 		}

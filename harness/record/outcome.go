@@ -29,7 +29,7 @@ type Outcome struct {
 	Healed Duration `json:"healed,omitzero"`
 	// The restarted nodes that were still not serving once all faults were healed, each with the time of its
 	// restart.
-	Silent map[history.NodeID]Duration `json:"silent,omitempty"`
+	Unresponsive map[history.NodeID]Duration `json:"silent,omitempty"`
 	// Crashed lists the nodes that faults stopped for good, if Crash is CrashStop. Nothing is demanded of them.
 	Crashed []history.NodeID `json:"crashed,omitempty"`
 	// HeldStarts lists the restarts that were disturbed because a role that the node needs was away.

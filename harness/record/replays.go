@@ -13,8 +13,8 @@ type Replays struct {
 	// Tries counts the replays that passed or reproduced the violation, and Found the latter. See also [Replays.Total].
 	Tries int `json:"tries"`
 	Found int `json:"found"`
-	// Starved counts further replays, which tested too little.
-	Starved int `json:"starved,omitempty"`
+	// Inconclusive counts further replays, which tested too little.
+	Inconclusive int `json:"starved,omitempty"`
 	// Other counts further replays, which failed only in other ways.
 	Other int `json:"other,omitempty"`
 	// Undecided counts further replays, which had no verdict.
@@ -30,7 +30,7 @@ type Replays struct {
 }
 
 // Total returns the number of all replays, whatever their outcome.
-func (r Replays) Total() int { return r.Tries + r.Starved + r.Other + r.Undecided }
+func (r Replays) Total() int { return r.Tries + r.Inconclusive + r.Other + r.Undecided }
 
 // String returns the counts as a sentence.
 func (r Replays) String() string {
@@ -48,8 +48,8 @@ func (r Replays) Breakdown() string {
 	if r.Other > 0 {
 		text += fmt.Sprintf(", %d failed in other ways", r.Other)
 	}
-	if r.Starved > 0 {
-		text += fmt.Sprintf(", %d tested too little", r.Starved)
+	if r.Inconclusive > 0 {
+		text += fmt.Sprintf(", %d tested too little", r.Inconclusive)
 	}
 	if r.Undecided > 0 {
 		text += fmt.Sprintf(", %d had no verdict", r.Undecided)

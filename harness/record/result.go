@@ -74,7 +74,7 @@ type Result struct {
 	Expectations []checker.Verdict `json:"expectations,omitempty"`
 	// Consistency says which weaker consistency models the history satisfies. It is set only for a history of
 	// registers that is not linearizable.
-	Consistency *consistency.Judgement `json:"consistency,omitempty"`
+	Consistency *consistency.Result `json:"consistency,omitempty"`
 	// The history that was checked. It is kept only if the caller asked for the data of a certificate, by
 	// setting checker.Limits.Orders. Otherwise it is nil.
 	History *history.History `json:"-"`

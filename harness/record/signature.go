@@ -26,7 +26,7 @@ const (
 func (r *Result) setFailures(all signature.Failures, isPartial bool) {
 	if len(all) > failuresMax || len(all) > 0 && (isPartial || IsUnfinished(r.Checks)) {
 		all = all[:min(len(all), failuresMax)].With(signature.Failure{
-			Signature: signature.Unchecked, Incidental: true,
+			Signature: signature.Unchecked, Secondary: true,
 			Reason: "The run or its check ended early, so it may have further failures.",
 		})
 	}
@@ -34,7 +34,7 @@ func (r *Result) setFailures(all signature.Failures, isPartial bool) {
 		all[i].Reason = textfmt.Abridge(all[i].Reason, failureReasonRunes)
 	}
 	if len(all) > 0 {
-		all[0].Incidental = false
+		all[0].Secondary = false
 	}
 	r.Signature = all.First()
 	r.Failures = all
@@ -92,7 +92,7 @@ func (d Dir) Sign(r *Result, t Record, lookup func(key string) ([]history.Op, er
 		if isAllGone && f.Signature.IsOf(signature.Recovery) { // naming the parts that do not work would add nothing
 			continue
 		}
-		f.Incidental = slices.ContainsFunc(all, mayStopService)
+		f.Secondary = slices.ContainsFunc(all, mayStopService)
 		all = all.With(f)
 	}
 	if t.Broken != "" {
@@ -122,10 +122,10 @@ var (
 func undecidedChecks(run checker.Verdict, isStopped bool) (all signature.Failures) {
 	for _, v := range run.Parts {
 		repeatsOutage := checker.AvailabilityOf(v) != nil && missedRecovery(run)
-		isExplained := repeatsOutage || v.Kind == checker.ThinEvidence || isStopped && v.Kind != checker.NotUnderstood
+		isExplained := repeatsOutage || v.Kind == checker.InsufficientCoverage || isStopped && v.Kind != checker.NotUnderstood
 		if v.Status == checker.Unknown && !isExplained && !IsUnfinished(v) {
 			s := signature.Signature{Property: v.Property, Symptom: signature.Undecided}
-			all = append(all, signature.Failure{Signature: s, Reason: v.Reason, Incidental: true})
+			all = append(all, signature.Failure{Signature: s, Reason: v.Reason, Secondary: true})
 		}
 	}
 	return all
@@ -175,7 +175,7 @@ func disputeOf(run checker.Verdict) signature.Failures {
 	for _, v := range run.Parts {
 		if v.Kind == CheckersDisagree && len(v.Parts) == 0 {
 			s := signature.Signature{Property: v.Property, Symptom: signature.Undecided}
-			return signature.Failures{{Signature: s, Reason: v.Reason, Incidental: true}}
+			return signature.Failures{{Signature: s, Reason: v.Reason, Secondary: true}}
 		}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (t Record) exitFailures(v checker.Verdict, logged []signature.NodeFailure) 
 		f := signature.NodeFailure{Node: exit.Node}
 		f.Signature = signature.Signature{Property: signature.Node, Symptom: signature.Exit}
 		f.Reason = exit.Text
-		f.Incidental = len(logged) > 0
+		f.Secondary = len(logged) > 0
 		if !exit.Killed {
 			f.Line = exit.Line
 			f.Signature.Place = signature.Normalize(f.Line, t.Nodes)
@@ -91,7 +91,7 @@ func (t Record) exitFailures(v checker.Verdict, logged []signature.NodeFailure) 
 			f = signature.NodeFailure{Node: down.Node}
 			f.Signature = signature.Signature{Property: signature.Node, Symptom: signature.Down}
 			f.Reason = v.Reason
-			f.Incidental = len(exits) > 0 // it may wait for a peer
+			f.Secondary = len(exits) > 0 // it may wait for a peer
 		}
 
 		if v.Status == checker.Invalid && down.CannotStart() && f.Signature.Symptom != signature.Panic {

@@ -48,7 +48,7 @@ func TestAnExitIsSignedByItsLine(t *testing.T) {
 	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
 	record.Down = []recovery.DownNode{{Node: "n1", Start: recovery.KeepsExiting}}
 	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
-	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.ThinEvidence}))
+	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.InsufficientCoverage}))
 }
 
 func TestAnExitIsSignedWithoutReadingItsText(t *testing.T) {
@@ -80,7 +80,7 @@ func TestAFailureHidesNoUndecidedCheck(t *testing.T) {
 	line := checker.Verdict{Status: checker.Invalid, Property: "node logs"}
 	crash := checker.Verdict{Status: checker.Invalid, Kind: recovery.Crashed}
 	doubt := checker.Verdict{Property: "service"}
-	thin := checker.Verdict{Property: "coverage", Kind: checker.ThinEvidence}
+	thin := checker.Verdict{Property: "coverage", Kind: checker.InsufficientCoverage}
 	require.Equal(t, []string{"node: forbidden line", "service: undecided"}, storedSignatures(t, recovery.Record{}, "", line, doubt, thin))
 	require.Equal(t, []string{"node: panic"}, storedSignatures(t, recovery.Record{}, "", crash, doubt), "a crash explains it")
 }

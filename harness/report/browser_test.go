@@ -192,7 +192,7 @@ func showsDetails(t *testing.T, browser context.Context) {
 func tellsWhoHeardWhom(t *testing.T, browser context.Context) {
 	isolation, oneWay := aimed("partition", `["n1"]`, 1, 19), aimed("partition", `["n3"]`, 8, 12)
 	isolation.Links, oneWay.Links = `[["n1","n2"],["n2","n1"],["n1","n3"],["n3","n1"]]`, `[["n2","n3"]]`
-	p := open(t, browser, runOf([]history.Span{isolation, oneWay}, answer("n1", history.OK, 0, 1)))
+	p := open(t, browser, runOf([]history.FaultInterval{isolation, oneWay}, answer("n1", history.OK, 0, 1)))
 	p.drawn()
 
 	// The first lane begins at the top of the canvas.

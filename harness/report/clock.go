@@ -74,7 +74,7 @@ func (c clock) op(op history.Op) (from, to int64) {
 }
 
 // span returns where a fault starts and ends on the time axis, in microseconds.
-func (c clock) span(s history.Span) (from, to int64) {
+func (c clock) span(s history.FaultInterval) (from, to int64) {
 	from = c.at(s.From, s.Start)
 	return from, max(from, c.at(s.To, s.End))
 }

@@ -85,7 +85,7 @@ func columnsOf(ops []history.Op, kept []int, c clock, l rows) (tables, [11][]byt
 			p = uint64(len(processes))
 			processes[op.Process] = p
 			t.Processes = append(t.Processes, [2]int{int(op.Process), l.of[op.Process]})
-			t.Clients = append(t.Clients, clip(op.Who(), nameRunes))
+			t.Clients = append(t.Clients, clip(op.ClientName(), nameRunes))
 		}
 		put(0, uint64(from-before))
 		before = from

@@ -35,7 +35,7 @@ func cycleReport(transactions int, apart bool) Report {
 		core.Cycle = append(core.Cycle, checker.Precedence{Before: n, After: (n + 1) % transactions, Why: fmt.Sprintf("%s read x before %s appended %d to it", name(n), name(n+1), n)})
 	}
 	h.Leaders = []history.LeaderChange{{Node: "n1", Term: 7}}
-	h.Faults = []history.Span{{Kind: "kill", Text: "kill n1", From: 1, To: 2, Start: time.Millisecond, End: 2 * time.Millisecond}}
+	h.Faults = []history.FaultInterval{{Kind: "kill", Text: "kill n1", From: 1, To: 2, Start: time.Millisecond, End: 2 * time.Millisecond}}
 	core.Ops, core.Culprit, core.Faults = h.Ops, h.Ops[transactions-1], h.Faults
 	return Report{Name: "cycle", Verdict: checker.Verdict{Status: checker.Invalid, Summary: "write skew", Reason: "None.", Evidence: core}, History: h}
 }

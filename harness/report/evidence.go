@@ -138,7 +138,7 @@ func newExplanation(e *checker.Core, r Report, c clock, nodes *nodeHistory) *exp
 
 // describeClient names the process and the node of an operation.
 func describeClient(op history.Op) string {
-	text := op.Who()
+	text := op.ClientName()
 	if op.Node != "" {
 		text += " on " + clip(string(op.Node), nameRunes)
 	}

@@ -105,7 +105,7 @@ func attackLines(f *recorded.Facts) (lines []string) {
 		lines = append(lines, "… "+textfmt.Count(f.EarlierFaults, "earlier fault"))
 	}
 	for _, fault := range f.Faults {
-		line := faultLines([]history.Span{fault.Span}, f.Lasting)
+		line := faultLines([]history.FaultInterval{fault.Span}, f.Lasting)
 		if fault.Attack != "" {
 			line += "  [" + fault.Attack + "]"
 		}

@@ -18,7 +18,7 @@ import (
 type scenario struct {
 	clients, nodes, keys, ops int
 	length                    time.Duration
-	faults                    []history.Span // only the times are set
+	faults                    []history.FaultInterval // only the times are set
 	leaders                   []history.LeaderChange
 }
 
@@ -136,8 +136,8 @@ func number(h *history.History) {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-func fault(kind, text string, from, to float64) history.Span {
-	return history.Span{Kind: kind, Text: text, Start: seconds(from), End: seconds(to)}
+func fault(kind, text string, from, to float64) history.FaultInterval {
+	return history.FaultInterval{Kind: kind, Text: text, Start: seconds(from), End: seconds(to)}
 }
 
 func leader(node string, term uint64, at float64) history.LeaderChange {
@@ -145,7 +145,7 @@ func leader(node string, term uint64, at float64) history.LeaderChange {
 }
 
 // faultsEvery returns a fault every few seconds, of varying kinds, and the resulting leaders.
-func faultsEvery(length float64) (faults []history.Span, leaders []history.LeaderChange) {
+func faultsEvery(length float64) (faults []history.FaultInterval, leaders []history.LeaderChange) {
 	leaders = append(leaders, leader("n3", 2, 0.2))
 	texts := map[string]string{"partition": "n1, n2 cut off from n3, n4, n5", "kill": "kill n2", "pause": "pause n4"}
 	for i, at := 0, 3.0; at < length-4; i, at = i+1, at+3.7 {
@@ -163,7 +163,7 @@ func staleRead() Report {
 	faults, leaders := faultsEvery(30)
 	faults = append(faults, fault("partition", "n3 cut off from n1, n2, n4, n5", 17.42, 19.93))
 	leaders = append(leaders, leader("n5", 21, 17.83))
-	slices.SortFunc(faults, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
+	slices.SortFunc(faults, func(a, b history.FaultInterval) int { return cmp.Compare(a.Start, b.Start) })
 	slices.SortFunc(leaders, func(a, b history.LeaderChange) int { return cmp.Compare(a.Time, b.Time) })
 	for i := range leaders {
 		leaders[i].Term = uint64(i + 2)
@@ -190,7 +190,7 @@ func staleRead() Report {
 		}
 	}
 	culprit := core[len(core)-1]
-	within := slices.DeleteFunc(slices.Clone(h.Faults), func(f history.Span) bool { return f.From > culprit.Complete || f.To < core[0].Invoke })
+	within := slices.DeleteFunc(slices.Clone(h.Faults), func(f history.FaultInterval) bool { return f.From > culprit.Complete || f.To < core[0].Invoke })
 	explanation := &checker.Core{
 		Key: "k7",
 		Sentences: []string{

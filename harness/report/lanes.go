@@ -146,7 +146,7 @@ func listNodes(r Report, answers *nodeAnswers) []history.NodeID {
 	return slices.Concat(r.Nodes, others)
 }
 
-// nodesIn returns the names in a list, such as history.Span.Targets.
+// nodesIn returns the names in a list, such as history.FaultInterval.Targets.
 func nodesIn(list history.Value) (nodes []history.NodeID) {
 	for element := range list.Elements() {
 		name, _ := element.Text()
@@ -156,7 +156,7 @@ func nodesIn(list history.Value) (nodes []history.NodeID) {
 }
 
 // addFault adds a stripe for each node that f hits. A partition hits its smaller side.
-func (h *nodeHistory) addFault(r Report, c clock, f history.Span, answers *nodeAnswers) {
+func (h *nodeHistory) addFault(r Report, c clock, f history.FaultInterval, answers *nodeAnswers) {
 	targets := slices.DeleteFunc(slices.Clone(h.nodes), func(n history.NodeID) bool { return !violation.SurelyHits(f, n) })
 	if len(targets) == 0 {
 		targets = []history.NodeID{""}

@@ -28,7 +28,7 @@ func lanesOf(r Report) map[string]string {
 	return all
 }
 
-func aimed(kind string, targets history.Value, from, to float64) history.Span {
+func aimed(kind string, targets history.Value, from, to float64) history.FaultInterval {
 	f := fault(kind, kind, from, to)
 	f.Targets = targets
 	return f
@@ -39,7 +39,7 @@ func answer(node history.NodeID, outcome history.Outcome, from, to float64) hist
 }
 
 // runOf returns a run of 20 s with these faults and operations.
-func runOf(faults []history.Span, ops ...history.Op) Report {
+func runOf(faults []history.FaultInterval, ops ...history.Op) Report {
 	h := history.History{Faults: faults, Ops: ops}
 	number(&h)
 	return Report{History: h, Duration: 20 * time.Second}
@@ -49,7 +49,7 @@ func TestAKilledNodeIsDownUntilItAnswers(t *testing.T) {
 	buffered := answer("n2", history.OK, 5, 5)
 	buffered.In.F = history.Follow
 	r := runOf(
-		[]history.Span{
+		[]history.FaultInterval{
 			aimed("kill", `["n1","n2","unpolled"]`, 2, 3),
 			aimed("pause", `["n1"]`, 10, 11),
 			aimed("kill", `["n2"]`, 12, 13),
@@ -70,7 +70,7 @@ func TestAnUnpolledNodeIsDownOnlyWhileRequestsFail(t *testing.T) {
 	standby := answer("n3", history.Failed, 4, 4)
 	standby.ErrKind = history.NotLeader
 	r := runOf(
-		[]history.Span{aimed("kill", `["n1","n2","n3"]`, 2, 3)},
+		[]history.FaultInterval{aimed("kill", `["n1","n2","n3"]`, 2, 3)},
 		answer("n1", history.Failed, 4, 5), answer("n1", history.OK, 9, 9), answer("n1", history.Failed, 15, 15),
 		answer("n2", history.OK, 19, 19),
 		standby, answer("n3", history.Failed, 15, 15),
@@ -82,7 +82,7 @@ func TestAnUnpolledNodeIsDownOnlyWhileRequestsFail(t *testing.T) {
 }
 
 func TestACrashEndsATermAndTheWaitForAnEarlierRestart(t *testing.T) {
-	r := runOf([]history.Span{aimed("kill", `["n1"]`, 2, 3), aimed("power", `["n1"]`, 5, 6)}, answer("n2", history.OK, 1, 1))
+	r := runOf([]history.FaultInterval{aimed("kill", `["n1"]`, 2, 3), aimed("power", `["n1"]`, 5, 6)}, answer("n2", history.OK, 1, 1))
 	r.AnsweredPolls = []NodePeriod{{"n1", seconds(8), seconds(8)}}
 	r.History.Leaders = []history.LeaderChange{leader("n1", 7, 0)}
 	require.Equal(t, "7 0-2, killed 2-5, power cut 5-8", lanesOf(r)["n1"])
@@ -93,7 +93,7 @@ func TestACrashEndsATermAndTheWaitForAnEarlierRestart(t *testing.T) {
 
 func TestARollingRestartTakesDownOneNodeAtATime(t *testing.T) {
 	restart := aimed("restart", `["n1","n2","unpolled"]`, 2, 8)
-	r := runOf([]history.Span{restart}, answer("unpolled", history.OK, 1, 1))
+	r := runOf([]history.FaultInterval{restart}, answer("unpolled", history.OK, 1, 1))
 	r.History.Faults[0].Seen, r.History.Faults[0].SeenAt = r.History.Faults[0].To, seconds(8)
 	for node, times := range map[history.NodeID][]float64{"n1": {1, 2, 5, 6, 7, 8}, "n2": {1, 2, 3, 4, 5, 8}} {
 		for _, at := range times {
@@ -107,7 +107,7 @@ func TestARollingRestartTakesDownOneNodeAtATime(t *testing.T) {
 
 func TestAFaultWhoseTextLeavesItsTargetsOpenGoesToNoNode(t *testing.T) {
 	r := runOf(
-		[]history.Span{
+		[]history.FaultInterval{
 			fault("partition", `[:isolated {"n1" #{"n2"}, "n2" #{"n1"}}]`, 1, 2), fault("kill", `{"n1" :killed, "n…`, 3, 4),
 		},
 		answer("n1", history.OK, 1, 1), answer("n2", history.OK, 1, 1),
@@ -121,7 +121,7 @@ func TestLongNamesKeepWhatTellsThemApart(t *testing.T) {
 }
 
 func TestANodeThatExitsByItselfIsDown(t *testing.T) {
-	r := runOf([]history.Span{aimed("kill", `["n1"]`, 2, 3)}, answer("n1", history.OK, 5, 6))
+	r := runOf([]history.FaultInterval{aimed("kill", `["n1"]`, 2, 3)}, answer("n1", history.OK, 5, 6))
 	r.AnsweredPolls = []NodePeriod{{"n1", seconds(9.5), seconds(9.5)}}
 	r.Downtimes = []NodePeriod{{"n1", seconds(3), seconds(6.2)}, {"n1", seconds(10), seconds(12)}}
 	require.Equal(t, "killed 2-6, down 9.5-12", lanesOf(r)["n1"], "the slow restart is drawn once")
@@ -164,7 +164,7 @@ func TestADeposedLeaderKeepsItsStripe(t *testing.T) {
 
 func TestAnOldRunsFaultsFindTheirNodesByTheirTexts(t *testing.T) {
 	r := runOf(
-		[]history.Span{fault("partition", "partition: n3 cut off from n1, n10", 1, 2), fault("pause", "pause n10", 3, 4)},
+		[]history.FaultInterval{fault("partition", "partition: n3 cut off from n1, n10", 1, 2), fault("pause", "pause n10", 3, 4)},
 		answer("n10", history.OK, 1, 1), answer("n3", history.OK, 1, 1), answer("n1", history.Failed, 1, 1),
 	)
 	require.Equal(t, map[string]string{"n1": "", "n3": "cut off 1-2", "n10": "paused 3-4"}, lanesOf(r))
@@ -172,13 +172,13 @@ func TestAnOldRunsFaultsFindTheirNodesByTheirTexts(t *testing.T) {
 }
 
 func TestFaultsOfUnknownNodesShareALane(t *testing.T) {
-	r := runOf([]history.Span{fault("start", "cut the network in half", 1, 2)}, answer("", history.OK, 1, 1))
+	r := runOf([]history.FaultInterval{fault("start", "cut the network in half", 1, 2)}, answer("", history.OK, 1, 1))
 	require.Equal(t, map[string]string{"cluster": "start 1-2"}, lanesOf(r))
 	require.False(t, newPage(byHand()).HasLanes, "it has neither nodes nor faults")
 }
 
 func TestLanesSayWhatTheyLeaveOut(t *testing.T) {
-	var faults []history.Span
+	var faults []history.FaultInterval
 	for i := range maxStripes + 1 {
 		faults = append(faults, aimed("pause", history.Value(fmt.Sprintf(`["n%d"]`, i%31+1)), float64(i), float64(i)+0.5))
 	}
@@ -217,7 +217,7 @@ func TestAFaultKeepsItsOrderAmongOperationsOfTheSameTime(t *testing.T) {
 	for i := range r.History.Ops {
 		r.History.Ops[i].Node, r.History.Ops[i].Start, r.History.Ops[i].End = "n1", time.Second, time.Second
 	}
-	r.History.Faults = []history.Span{{Kind: "pause", Targets: `["n1"]`, From: 4, To: 5, Start: time.Second, End: time.Second}}
+	r.History.Faults = []history.FaultInterval{{Kind: "pause", Targets: `["n1"]`, From: 4, To: 5, Start: time.Second, End: time.Second}}
 	checker.CoreOf(r.Verdict.Evidence).Culprit = r.History.Ops[2]
 
 	view := viewsOf(r).View
@@ -233,7 +233,7 @@ func TestANodeThatStillAnswersIsOnlyBeingKilled(t *testing.T) {
 			op := &r.History.Ops[i]
 			op.Node, op.Invoke, op.Complete = "n1", op.Invoke+1, op.Complete+1
 		}
-		r.History.Faults = []history.Span{{Kind: "kill", Targets: `["n1"]`, Seen: confirmed, To: 10}}
+		r.History.Faults = []history.FaultInterval{{Kind: "kill", Targets: `["n1"]`, Seen: confirmed, To: 10}}
 		checker.CoreOf(r.Verdict.Evidence).Culprit = r.History.Ops[2]
 
 		require.Equal(t, want, viewsOf(r).View.Lanes[0].Stripes[0].Label)
@@ -252,7 +252,7 @@ func TestAViolationInALargeClusterDrawsTheNodesThatMatter(t *testing.T) {
 }
 
 func TestAViolationWithoutOperationsShowsTheLanesUpToIt(t *testing.T) {
-	r := runOf([]history.Span{aimed("pause", `["n1"]`, 1, 2), aimed("pause", `["n2"]`, 14, 15)}, answer("n1", history.OK, 9, 9))
+	r := runOf([]history.FaultInterval{aimed("pause", `["n1"]`, 1, 2), aimed("pause", `["n2"]`, 14, 15)}, answer("n1", history.OK, 9, 9))
 	require.Nil(t, newPage(r).Failure, "the run is not invalid")
 
 	r.Verdict = checker.Verdict{Status: checker.Invalid, Summary: "a node crashed"}
@@ -269,7 +269,7 @@ func TestAViolationWithoutOperationsShowsTheLanesUpToIt(t *testing.T) {
 }
 
 func TestTheLanesOfASimulationReachAFailureAtOrAfterItsLastEvent(t *testing.T) {
-	r := runOf([]history.Span{aimed("pause", `["n2"]`, 1, 2), aimed("crash", `["n1"]`, 2, 2)}, answer("n1", history.OK, 1, 1))
+	r := runOf([]history.FaultInterval{aimed("pause", `["n2"]`, 1, 2), aimed("crash", `["n1"]`, 2, 2)}, answer("n1", history.OK, 1, 1))
 	r.History.Faults[1].To = history.Never
 	r.Verdict, r.Runtime, r.Duration = checker.Verdict{Status: checker.Invalid, Summary: "n1 panicked"}, "sim", 0
 
@@ -292,7 +292,7 @@ func TestTheHeaderOfASimulationReachesItsFailure(t *testing.T) {
 }
 
 func TestTheLaneOfTheNodeThatBrokeARuleIsMarked(t *testing.T) {
-	r := runOf([]history.Span{aimed("pause", `["n1"]`, 1, 2)}, answer("n2", history.OK, 3, 3))
+	r := runOf([]history.FaultInterval{aimed("pause", `["n1"]`, 1, 2)}, answer("n2", history.OK, 3, 3))
 	r.Verdict, r.Trace = checker.Verdict{Status: checker.Invalid, Summary: "n2 voted twice"}, &Trace{}
 	require.NotContains(t, newPage(r).Failure.Omitted, "✕")
 
@@ -304,7 +304,7 @@ func TestTheLaneOfTheNodeThatBrokeARuleIsMarked(t *testing.T) {
 
 func TestLanesOnANarrowScreenKeepAnAxisAndTheFailure(t *testing.T) {
 	for _, at := range []float64{0.2, 7, 16, 20} {
-		r := runOf([]history.Span{aimed("pause", `["n1"]`, 0.1, 19)}, answer("n1", history.OK, 20, 20))
+		r := runOf([]history.FaultInterval{aimed("pause", `["n1"]`, 0.1, 19)}, answer("n1", history.OK, 20, 20))
 		r.Verdict = checker.Verdict{Status: checker.Invalid, Summary: "a node crashed"}
 		r.Facts = &recorded.Facts{Window: &recorded.Window{From: seconds(at), To: seconds(at)}}
 		view := newPage(r).Failure

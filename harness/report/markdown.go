@@ -100,7 +100,7 @@ func (r Report) faultsAndLogs() string {
 	var out strings.Builder
 	if core := checker.CoreOf(r.Verdict.Evidence); core != nil && len(core.Faults) > 0 {
 		fmt.Fprintf(&out, "\nThe faults:\n\n%s", textfmt.MarkdownCodeBlock(faultLines(core.Faults, r.Lasting)))
-		if slices.ContainsFunc(core.Faults, func(s history.Span) bool { return s.Kind == "power" }) {
+		if slices.ContainsFunc(core.Faults, func(s history.FaultInterval) bool { return s.Kind == "power" }) {
 			out.WriteString("\nA power cut kills the node. Its disk keeps what was synced, and may lose everything else.\n")
 		}
 	}
@@ -230,7 +230,7 @@ func compactJSON(path, text string) string {
 
 // faultLines lists faults with their times, one a line. Those of the lasting kinds have no end, and neither has one
 // that was never seen to last, such as an operator's request or an unconfirmed removal.
-func faultLines(faults []history.Span, lasting []string) string {
+func faultLines(faults []history.FaultInterval, lasting []string) string {
 	var lines []string
 	for _, s := range faults[:min(len(faults), maxSentences)] {
 		line := fmt.Sprintf("%.3f s  %s", violation.StruckAt(s).Seconds(), clipProse(s.Text, sentenceRunes))

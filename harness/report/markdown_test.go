@@ -24,7 +24,7 @@ func TestBugReportContent(t *testing.T) {
 func TestOnlyAFaultThatLastedHasAnEnd(t *testing.T) {
 	unconfirmed := fault("member", "remove n2", 2, 3)
 	unconfirmed.Seen, unconfirmed.SeenAt = 1, unconfirmed.End
-	faults := []history.Span{fault("operator", "n1 is asked to hand over", 1, 1), unconfirmed, fault("pause", "pause n3", 4, 5)}
+	faults := []history.FaultInterval{fault("operator", "n1 is asked to hand over", 1, 1), unconfirmed, fault("pause", "pause n3", 4, 5)}
 
 	require.Equal(t, "1.000 s  n1 is asked to hand over\n2.000 s  remove n2\n4.000 s  pause n3, until 5.000 s",
 		faultLines(faults, nil))

@@ -58,7 +58,7 @@ type Report struct {
 	// verdict has a violation on a key, it must be that key. It may be empty.
 	PorcupinePicture string
 	// Consistency holds the verdicts on the weaker consistency models, or is nil if those models were not checked.
-	Consistency *consistency.Judgement
+	Consistency *consistency.Result
 	// Expectations holds the verdicts on the expectations that the fault schedule states. Each has a Reason.
 	Expectations []checker.Verdict
 	// Situations says what the run has tested. It may be empty.

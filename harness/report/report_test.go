@@ -38,7 +38,7 @@ func hostile() Report {
 	r.Name, r.System, r.Runtime, r.Workload, r.Bug, r.Replay = attack, attack, attack, attack, attack, attack
 	r.Nemesis, r.Nodes = []string{attack}, []history.NodeID{attack}
 	r.Notes, r.Alongside = []string{attack}, []string{attack, "javascript:alert(1)"}
-	r.Consistency = &consistency.Judgement{Verdicts: []consistency.Verdict{{Model: attack, Reason: strings.Repeat(attack, 100)}}}
+	r.Consistency = &consistency.Result{Verdicts: []consistency.Verdict{{Model: attack, Reason: strings.Repeat(attack, 100)}}}
 	attacked := func(op *history.Op) {
 		op.Node, op.Err = history.NodeID(attack), attack
 		op.In = history.Input{F: op.In.F, Key: attack, Value: attack, Expect: attack}
@@ -210,7 +210,7 @@ func TestAMillionOperationsWithLongTextsFit(t *testing.T) {
 		})
 	}
 	for i := range 5000 {
-		r.History.Faults = append(r.History.Faults, history.Span{Kind: long[i:], Text: long[i:], End: time.Duration(i)})
+		r.History.Faults = append(r.History.Faults, history.FaultInterval{Kind: long[i:], Text: long[i:], End: time.Duration(i)})
 		r.History.Leaders = append(r.History.Leaders, history.LeaderChange{Node: history.NodeID(long[i:]), Time: time.Duration(i)})
 		r.Notes = append(r.Notes, long)
 		r.Verdict.Parts = append(r.Verdict.Parts, checker.Verdict{Property: long, Reason: long})
@@ -252,7 +252,7 @@ func TestTheHeadlineIsThatOfTheProperty(t *testing.T) {
 		"Invalid: the history is not linearizable": merged(checker.Invalid, "the history is not linearizable"),
 		"Invalid: an expectation was not met":      merged(checker.Invalid, "an expectation was not met"),
 		"Valid: the history is linearizable":       merged(checker.Valid, "the history is linearizable"),
-		"Unknown: " + checker.NothingProved:        merged(checker.Unknown, checker.NothingProved),
+		"Unknown: " + checker.SummaryUnknown:       merged(checker.Unknown, checker.SummaryUnknown),
 		"Unknown":                                  {},
 	} {
 		t.Run(headline, func(t *testing.T) {
@@ -298,7 +298,7 @@ func TestAnInvalidVerdictNeedsNoExplanation(t *testing.T) {
 func TestWeakerModelsTable(t *testing.T) {
 	r := staleRead()
 	require.Empty(t, words(t, written(t, r), "weaker"))
-	r.Consistency = &consistency.Judgement{Verdicts: []consistency.Verdict{
+	r.Consistency = &consistency.Result{Verdicts: []consistency.Verdict{
 		{Model: consistency.Causal, Status: checker.Invalid, Reason: "Process 1 read x before its own write."},
 		{Model: consistency.Eventual, Status: checker.Valid},
 	}}

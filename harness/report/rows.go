@@ -42,7 +42,7 @@ func newRows(ops []history.Op, clients int, c clock) rows {
 		if !ok {
 			i = len(lives)
 			seen[op.Process] = i
-			lives = append(lives, life{process: op.Process, client: clip(op.Who(), nameRunes), from: from})
+			lives = append(lives, life{process: op.Process, client: clip(op.ClientName(), nameRunes), from: from})
 		}
 		lives[i].from, lives[i].to = min(lives[i].from, from), max(lives[i].to, to)
 	}
@@ -73,8 +73,8 @@ func newRows(ops []history.Op, clients int, c clock) rows {
 func rowsByClient(ops []history.Op) rows {
 	firsts := map[string]*history.Op{}
 	for i := range ops {
-		if first := firsts[ops[i].Who()]; first == nil || ops[i].Process < first.Process {
-			firsts[ops[i].Who()] = &ops[i]
+		if first := firsts[ops[i].ClientName()]; first == nil || ops[i].Process < first.Process {
+			firsts[ops[i].ClientName()] = &ops[i]
 		}
 	}
 	l := rows{of: map[history.Process]int{}}
@@ -82,14 +82,14 @@ func rowsByClient(ops []history.Op) rows {
 	for i, op := range slices.SortedFunc(maps.Values(firsts), func(a, b *history.Op) int {
 		return cmp.Compare(a.Process, b.Process)
 	}) {
-		at[op.Who()] = i % maxRows
+		at[op.ClientName()] = i % maxRows
 		if i < maxRows {
 			l.labels = append(l.labels,
-				strings.TrimSuffix(clip(op.Who(), nameRunes)+" · "+clip(string(op.Node), 12), " · "))
+				strings.TrimSuffix(clip(op.ClientName(), nameRunes)+" · "+clip(string(op.Node), 12), " · "))
 		}
 	}
 	for i := range ops {
-		l.of[ops[i].Process] = at[ops[i].Who()]
+		l.of[ops[i].Process] = at[ops[i].ClientName()]
 	}
 	return l
 }

@@ -155,7 +155,7 @@ func leaderCutOff() Report {
 
 	h := history.History{
 		Ops:     []history.Op{first, second, stale},
-		Faults:  []history.Span{{Kind: "partition", Text: "n1 cut off from n2, n3", Start: ms(4068), End: ms(6000)}},
+		Faults:  []history.FaultInterval{{Kind: "partition", Text: "n1 cut off from n2, n3", Start: ms(4068), End: ms(6000)}},
 		Leaders: []history.LeaderChange{{Node: "n1", Term: 2, Time: ms(812)}, {Node: "n2", Term: 3, Time: ms(4242)}},
 	}
 	number(&h)
@@ -185,7 +185,7 @@ func crowded(messages int) Report {
 	rng := rand.New(rand.NewPCG(1, 2))
 	s := newTracer(8, 5)
 	var ops []history.Op
-	var faults []history.Span
+	var faults []history.FaultInterval
 	leads, term := 1, 2
 	s.moment(100, s.node(1), "leader", "leader, term 2")
 	others := func() (list []int) {

@@ -286,7 +286,7 @@ func pad(at string) string { return strings.Repeat("0", 20-len(at)) + at }
 
 func TestARunWithoutOperationsIsDrawnInSeconds(t *testing.T) {
 	require.Equal(t, "0.33 s", newClock(history.History{}, 330*time.Millisecond).stamp(330_000, 2))
-	require.Equal(t, "0.33 s", newClock(history.History{Faults: []history.Span{fault("partition", "", 0, 0.33)}}, 0).stamp(330_000, 2))
+	require.Equal(t, "0.33 s", newClock(history.History{Faults: []history.FaultInterval{fault("partition", "", 0, 0.33)}}, 0).stamp(330_000, 2))
 	require.Equal(t, "event 0", newClock(history.History{}, 0).stamp(0, 2), "nothing tells how long it took")
 }
 

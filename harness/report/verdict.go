@@ -161,7 +161,7 @@ type modelRow struct{ Model, Meaning, Class, Reason string }
 // newWeakerModels builds the section that lists the verdict on each consistency model. headReason is the
 // explanation that is shown at the top of the page. If a model's verdict has the same explanation, its row
 // just says "See above."
-func newWeakerModels(l *consistency.Judgement, headReason string) *weakerModels {
+func newWeakerModels(l *consistency.Result, headReason string) *weakerModels {
 	if l == nil {
 		return nil
 	}

@@ -35,7 +35,7 @@ func (v *viewBuilder) drawRows() {
 
 // row returns the row at height y for op's process, labelled with the client and the node.
 func (v *viewBuilder) row(op history.Op, y float64) viewRow {
-	return viewRow{Y: y, Name: clip(op.Who(), nameRunes), Sub: clip(strings.TrimSpace(op.On()), 17)}
+	return viewRow{Y: y, Name: clip(op.ClientName(), nameRunes), Sub: clip(strings.TrimSpace(op.On()), 17)}
 }
 
 // drawBar draws op as a bar centred at height y. It also adds op to the table that lists the drawn operations

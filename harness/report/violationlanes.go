@@ -304,7 +304,7 @@ func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers)
 }
 
 // prolongUnhealed returns a copy of faults in which those that never ended last until end, in microseconds.
-func prolongUnhealed(faults []history.Span, end int64) []history.Span {
+func prolongUnhealed(faults []history.FaultInterval, end int64) []history.FaultInterval {
 	faults = slices.Clone(faults)
 	for i, f := range faults {
 		if f.To == history.Never {

@@ -19,20 +19,20 @@ type faultFeed struct {
 	leader  func() history.NodeID // returns "" if no node leads
 	onBegin func()                // called when a fault begins
 
-	injecting map[int]injection // by step
-	targets   []history.NodeID  // of the next call of Inject
-	injected  []history.Span    // not yet taken
+	injecting map[int]injection       // by step
+	targets   []history.NodeID        // of the next call of Inject
+	injected  []history.FaultInterval // not yet taken
 }
 
 // injection is a fault that has begun, but is not yet confirmed.
 type injection struct {
-	history.Span
+	history.FaultInterval
 	leader history.NodeID // when it began
 }
 
 func (f *faultFeed) Begin(id int, kind, text string, now time.Duration) error {
 	f.onBegin()
-	f.injecting[id] = injection{history.Span{ID: id, Kind: kind, Text: text, Start: now}, f.leader()}
+	f.injecting[id] = injection{history.FaultInterval{ID: id, Kind: kind, Text: text, Start: now}, f.leader()}
 	return f.Recorder.Begin(id, kind, text, now)
 }
 
@@ -45,7 +45,7 @@ func (f *faultFeed) Inject(id int, kind, text string, value any, failure error, 
 	// A step that found no targets never began. The verdict lists it as skipped.
 	if begun, ok := f.injecting[id]; ok {
 		begun.Text = describeInjection(text, f.targets, begun.leader, failure)
-		f.injected = append(f.injected, begun.Span)
+		f.injected = append(f.injected, begun.FaultInterval)
 	}
 	delete(f.injecting, id)
 	f.targets = nil
@@ -87,11 +87,11 @@ func (f *faultFeed) underWay() (texts []string) {
 
 // take returns the injections that have ended since the previous call, in the order in which they began. To keep that
 // order across calls, it holds back those that began after a fault that is still being injected.
-func (f *faultFeed) take() []history.Span {
-	slices.SortStableFunc(f.injected, func(a, b history.Span) int { return cmp.Compare(a.Start, b.Start) })
+func (f *faultFeed) take() []history.FaultInterval {
+	slices.SortStableFunc(f.injected, func(a, b history.FaultInterval) int { return cmp.Compare(a.Start, b.Start) })
 	ready := f.injected
 	for _, pending := range f.injecting {
-		if i := slices.IndexFunc(ready, func(s history.Span) bool { return s.Start > pending.Start }); i >= 0 {
+		if i := slices.IndexFunc(ready, func(s history.FaultInterval) bool { return s.Start > pending.Start }); i >= 0 {
 			ready = ready[:i]
 		}
 	}
@@ -103,7 +103,7 @@ func (f *faultFeed) take() []history.Span {
 // abandon ends the injections that the end of the run has cut short.
 func (f *faultFeed) abandon() {
 	for _, id := range slices.Sorted(maps.Keys(f.injecting)) {
-		s := f.injecting[id].Span
+		s := f.injecting[id].FaultInterval
 		s.Text += " (not confirmed)"
 		f.injected = append(f.injected, s)
 	}

@@ -63,12 +63,12 @@ type nodeInspector struct {
 // inspectedNode holds the inspection state of one node.
 type inspectedNode struct {
 	touched int // the result of Injector.Touched when this inspection began
-	current cluster.Condition
+	current cluster.NodeState
 	err     error
 	seenUp  time.Duration // when the last inspection ended that found all its programs
 
 	known           bool
-	previous        cluster.Condition
+	previous        cluster.NodeState
 	previousTouched int // the touched field at the time of the previous inspection
 	failures        int // consecutive failed inspections
 	stops           int // consecutive inspections that found the node stopped
@@ -126,10 +126,10 @@ func (i *nodeInspector) finishInspection(error) error {
 		touched, held := i.injector.Touched(n)
 		node := i.nodes[n]
 		node.stops++
-		if node.err != nil || node.current.Motion != cluster.Stopped {
+		if node.err != nil || node.current.State != cluster.Stopped {
 			node.stops = 0
 		}
-		isGone := node.err == nil && (node.current.Motion == cluster.Stopped || node.current.Motion == cluster.Mixed)
+		isGone := node.err == nil && (node.current.State == cluster.Stopped || node.current.State == cluster.Mixed)
 		faultAtWork := touched != node.touched || held && !i.injector.Idle()
 		node.exits++
 		if !isGone || faultAtWork || slices.Contains(i.injector.Crashed(), n) {
@@ -191,7 +191,7 @@ func (i *nodeInspector) trackExit(n history.NodeID, now time.Duration) {
 
 // isHalted reports whether the latest inspection found node n stopped or paused.
 func (i *nodeInspector) isHalted(n history.NodeID) bool {
-	motion := i.nodes[n].previous.Motion
+	motion := i.nodes[n].previous.State
 	return motion == cluster.Stopped || motion == cluster.Frozen
 }
 
@@ -233,11 +233,11 @@ func (n *inspectedNode) describeChange(hitDuringInspection bool) (change string,
 	case n.current.Place != before.Place:
 		return fmt.Sprintf("was in another network (%s in place of %s)", n.current.Place, before.Place), false
 	case hitDuringInspection || hitSincePrevious || n.current.Lives == before.Lives:
-	case n.current.Motion == cluster.Stopped:
+	case n.current.State == cluster.Stopped:
 		return "was stopped", true
-	case n.current.Motion == cluster.Mixed && before.Motion == cluster.Mixed:
+	case n.current.State == cluster.Mixed && before.State == cluster.Mixed:
 		return "lost or restarted a process", false
-	case n.current.Motion == cluster.Mixed && before.Motion != cluster.Stopped:
+	case n.current.State == cluster.Mixed && before.State != cluster.Stopped:
 		return "lost a process", false
 	default:
 		return fmt.Sprintf("was restarted (%s in place of %s)", n.current.Lives, before.Lives), false

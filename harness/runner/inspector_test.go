@@ -9,13 +9,13 @@ import (
 )
 
 func TestANodeThatLostAProcessWasNotRestarted(t *testing.T) {
-	n := inspectedNode{current: cluster.Condition{Motion: cluster.Running, Lives: "a b"}}
+	n := inspectedNode{current: cluster.NodeState{State: cluster.Running, Lives: "a b"}}
 	require.Empty(t, changeOf(&n))
 
-	n.current = cluster.Condition{Motion: cluster.Mixed, Lives: "a"}
+	n.current = cluster.NodeState{State: cluster.Mixed, Lives: "a"}
 	require.Equal(t, "lost a process", changeOf(&n))
 
-	n.current = cluster.Condition{Motion: cluster.Running, Lives: "a c"}
+	n.current = cluster.NodeState{State: cluster.Running, Lives: "a c"}
 	require.Contains(t, changeOf(&n), "was restarted")
 }
 

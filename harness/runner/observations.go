@@ -38,7 +38,7 @@ func newObservationLog(path string) (*observationLog, error) {
 // add records the results of one poll. A node that did not answer has an empty status.
 func (l *observationLog) add(all []polling.Observation) error {
 	for i, o := range all {
-		if !o.Silent {
+		if !o.Unresponsive {
 			l.count(i, o.Status)
 		}
 		if err := l.Append(o); err != nil {

@@ -307,7 +307,7 @@ func (r *run) takeDiskCalls() []cluster.DiskCallCount {
 }
 
 // recordHealing records when the faults were healed (Outcome.Healed), and which restarted nodes are still not
-// serving (Outcome.Silent). It records nothing if Senkei itself failed to heal a fault.
+// serving (Outcome.Unresponsive). It records nothing if Senkei itself failed to heal a fault.
 func (r *run) recordHealing(now time.Duration) {
 	// Healing also returns an error if a node was restarted but then exited. That is the store's failure and
 	// not ours, so the fault still counts as healed.
@@ -323,10 +323,10 @@ func (r *run) recordHealing(now time.Duration) {
 		return
 	}
 	r.outcome.Healed = record.Duration(now)
-	r.outcome.Silent = map[history.NodeID]record.Duration{}
+	r.outcome.Unresponsive = map[history.NodeID]record.Duration{}
 	for n, since := range left {
 		if r.poller.mayBeSilent(n) {
-			r.outcome.Silent[n] = record.Duration(since)
+			r.outcome.Unresponsive[n] = record.Duration(since)
 		}
 	}
 }

@@ -143,7 +143,7 @@ func (p *poller) poll(ctx context.Context) error {
 				status = cluster.Status{Node: n}
 			}
 			p.replies[n].err = err
-			answers[i] = polling.Observation{Silent: err != nil, Status: status}
+			answers[i] = polling.Observation{Unresponsive: err != nil, Status: status}
 		})
 	}
 	wg.Wait()
@@ -162,7 +162,7 @@ func (p *poller) finishPoll(error) error {
 	now := p.cluster.Now()
 	p.polling = false
 	for i := range p.answers {
-		p.answers[i].Asked, p.answers[i].Told = p.began, now
+		p.answers[i].SentAt, p.answers[i].ReceivedAt = p.began, now
 	}
 	for _, replies := range p.replies {
 		replies.add(p.began)
@@ -179,12 +179,12 @@ func (p *poller) finishPoll(error) error {
 	var answers []cluster.Status
 	p.silent = slices.Clone(p.unready)
 	for _, s := range p.answers {
-		if s.Silent {
+		if s.Unresponsive {
 			p.silent = append(p.silent, string(s.Node))
 			continue
 		}
 		answers = append(answers, p.tracker.WithRisingTerm(s).Status)
-		if s.Leads && s.Term > newest.Term {
+		if s.IsLeader && s.Term > newest.Term {
 			newest = s.Status
 		}
 	}
@@ -195,7 +195,7 @@ func (p *poller) finishPoll(error) error {
 		}
 	}
 	p.onPoll(answers, now)
-	if slices.EqualFunc(p.answers, p.previous, sameLeadership) && newest.Leads == p.leaders {
+	if slices.EqualFunc(p.answers, p.previous, sameLeadership) && newest.IsLeader == p.leaders {
 		p.pause = min(2*p.pause, p.pauseMax())
 	} else {
 		p.pause = pollEvery
@@ -203,7 +203,7 @@ func (p *poller) finishPoll(error) error {
 	p.previous, p.next = p.answers, now+p.pause
 
 	leader := p.latestLeader()
-	p.stillLeads = slices.ContainsFunc(answers, func(s cluster.Status) bool { return s.Node == leader && s.Leads })
+	p.stillLeads = slices.ContainsFunc(answers, func(s cluster.Status) bool { return s.Node == leader && s.IsLeader })
 	if !isNewLeader {
 		return nil
 	}
@@ -225,7 +225,7 @@ func (p *poller) currentLeader() history.NodeID {
 }
 
 func sameLeadership(a, b polling.Observation) bool {
-	return a.Silent == b.Silent && a.Leader == b.Leader && a.Term == b.Term
+	return a.Unresponsive == b.Unresponsive && a.Leader == b.Leader && a.Term == b.Term
 }
 
 // pollPauseMax returns the longest pause between two polls that the run can afford at present.
@@ -260,8 +260,8 @@ func (p *poller) storeTerm() uint64 {
 // allFollow reports whether every node answered the latest poll, and named the same leader and term as
 // leaderStatus, the leader's own answer. In a leaderless system, it is enough that every node answered.
 func (p *poller) allFollow(leaderStatus cluster.Status) bool {
-	return leaderStatus.Leads == p.leaders && !slices.ContainsFunc(p.answers, func(o polling.Observation) bool {
-		return o.Silent || o.Leader != leaderStatus.Node || o.Term != leaderStatus.Term && !p.termsMayLag
+	return leaderStatus.IsLeader == p.leaders && !slices.ContainsFunc(p.answers, func(o polling.Observation) bool {
+		return o.Unresponsive || o.Leader != leaderStatus.Node || o.Term != leaderStatus.Term && !p.termsMayLag
 	})
 }
 
@@ -363,7 +363,7 @@ func (p *poller) gapOf(n history.NodeID) recovery.Gap {
 		cause += ", and the last poll ended with: " + textfmt.Truncate(replies.lastErr.Error(), record.ExitRunes)
 	}
 	return recovery.Gap{
-		Kind: recovery.Silent, Nodes: []history.NodeID{n}, Failures: replies.failures, Cause: cause, Until: p.cluster.Now(),
+		Kind: recovery.Unresponsive, Nodes: []history.NodeID{n}, Failures: replies.failures, Cause: cause, Until: p.cluster.Now(),
 		Unclear:    errors.Is(replies.lastErr, cluster.ErrMayServe),
 		Conclusive: errors.As(replies.lastErr, new(net.Error)), // a timeout or a broken connection, and not an answer
 	}
@@ -397,7 +397,7 @@ func (t *syntheticTerms) fill(answers []polling.Observation) {
 		t.number++
 	}
 	for i, a := range answers {
-		deposed := a.Leads && a.Node != followed // an old leader that has not stepped down yet
+		deposed := a.IsLeader && a.Node != followed // an old leader that has not stepped down yet
 		if a.Leader == followed && !deposed {
 			answers[i].Term, answers[i].Counted = t.number, true
 		}
@@ -409,13 +409,13 @@ func (t *syntheticTerms) fill(answers []polling.Observation) {
 func (t *syntheticTerms) majorityLeader(answers []polling.Observation) history.NodeID {
 	names, naming := map[history.NodeID]int{}, 0
 	for _, a := range answers {
-		if !a.Silent && a.Leader != "" {
+		if !a.Unresponsive && a.Leader != "" {
 			names[a.Leader]++
 			naming++
 		}
 	}
 	for _, a := range answers {
-		if a.Leads && 2*names[a.Node] > naming {
+		if a.IsLeader && 2*names[a.Node] > naming {
 			return a.Node
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // answer returns the status of a node in a system without terms.
 func answer(n, leader history.NodeID) polling.Observation {
-	return polling.Observation{Silent: leader == "", Status: cluster.Status{Node: n, Leader: leader, Leads: n == leader}}
+	return polling.Observation{Unresponsive: leader == "", Status: cluster.Status{Node: n, Leader: leader, IsLeader: n == leader}}
 }
 
 func TestSyntheticTermsCountLeaders(t *testing.T) {
@@ -39,7 +39,7 @@ func TestSyntheticTermsCountLeaders(t *testing.T) {
 
 func TestSyntheticTermsIgnoreDeposedLeader(t *testing.T) {
 	deposed := answer("n1", "n2")
-	deposed.Leads = true
+	deposed.IsLeader = true
 	answers := []polling.Observation{deposed, answer("n2", "n2"), answer("n3", "n2")}
 	(&syntheticTerms{}).fill(answers)
 	require.Equal(t, [3]uint64{0, 1, 1}, [3]uint64{answers[0].Term, answers[1].Term, answers[2].Term})

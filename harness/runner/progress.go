@@ -30,7 +30,7 @@ type Snapshot struct {
 	Injecting []string
 	// Injected lists the faults whose injection has ended, and that no earlier snapshot listed. Only ID, Kind, Start
 	// and Text are set. The Text also says if the injection failed.
-	Injected []history.Span
+	Injected []history.FaultInterval
 	// A description of what the current phase is waiting for, such as "the nodes to agree on a leader". It is
 	// empty until the phase has lasted for slowPhaseThreshold.
 	Awaits string
@@ -225,7 +225,7 @@ func (p *progress) snapshot(now time.Duration, noticed []Violation) Snapshot {
 	r := p.run
 	s := Snapshot{
 		Phase: p.phase, Elapsed: now, Counts: r.loop.Counts(), Awaits: p.describeWait(now),
-		Injecting: r.faults.underWay(), Injected: r.faults.take(), Faults: r.injector.InForce(),
+		Injecting: r.faults.underWay(), Injected: r.faults.take(), Faults: r.injector.Active(),
 		Healing: r.injector.Healing(), HealErrors: r.injector.Unhealed(),
 		Led: r.poller.leaders, Leader: r.poller.currentLeader(), Term: r.poller.storeTerm(),
 		Violations: p.violations, Noticed: noticed, OnlyProgram: r.test.HasOnlyProgram() && r.programs.hasBegun,

@@ -19,12 +19,12 @@ func TestAnInjectionNamesItsNodesOrItsFailure(t *testing.T) {
 }
 
 func TestFaultsAreListedInTheOrderInWhichTheyBegan(t *testing.T) {
-	slow, quick := history.Span{Start: time.Second, Text: "restart n1"}, history.Span{Start: 2 * time.Second, Text: "kill n2"}
-	f := faultFeed{injecting: map[int]injection{1: {Span: slow}}, injected: []history.Span{quick}}
+	slow, quick := history.FaultInterval{Start: time.Second, Text: "restart n1"}, history.FaultInterval{Start: 2 * time.Second, Text: "kill n2"}
+	f := faultFeed{injecting: map[int]injection{1: {FaultInterval: slow}}, injected: []history.FaultInterval{quick}}
 	require.Empty(t, f.take())
 
 	f.abandon()
 	slow.Text += " (not confirmed)"
-	require.Equal(t, []history.Span{slow, quick}, f.take())
+	require.Equal(t, []history.FaultInterval{slow, quick}, f.take())
 	require.Empty(t, f.take())
 }

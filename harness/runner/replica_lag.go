@@ -37,7 +37,7 @@ func (w *lagWatcher) add(op history.Op) {
 		}
 		w.latest[op.In.Key][op.Node] = op.Out.Value
 	}
-	isRead := op.In.ReadOnly() || op.Looked()
+	isRead := op.In.ReadOnly() || op.WasReadOnly()
 	if len(w.ops) < lagOpsMax && op.Outcome != history.Failed && (w.keepsReads || !isRead) {
 		w.ops = append(w.ops, op)
 	}

@@ -31,7 +31,7 @@ func (r *run) downNodes() (down []history.NodeID) {
 		return nil
 	}
 	for _, n := range r.test.Nodes {
-		if _, silent := r.outcome.Silent[n]; silent || r.inspector.hasExited(n) {
+		if _, silent := r.outcome.Unresponsive[n]; silent || r.inspector.hasExited(n) {
 			down = append(down, n)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 	tracker := situation.NewTracker(situation.Setup{
 		Nodes: r.poller.nodes, ReportsLeader: r.poller.leaders,
-		HasReads: slices.ContainsFunc(w.Functions, history.Func.Looks), CanRepeat: cluster.RepeaterOf(r.cluster) != nil,
+		HasReads: slices.ContainsFunc(w.Functions, history.Func.IsRead), CanRepeat: cluster.RepeaterOf(r.cluster) != nil,
 	})
 
 	r.poller.onPoll = func(all []cluster.Status, now time.Duration) {

@@ -39,7 +39,7 @@ func (s *successes) add(op history.Op) {
 		return
 	}
 	s.byNode[op.Node] = max(s.byNode[op.Node], op.Start)
-	if op.In.F.Looks() {
+	if op.In.F.IsRead() {
 		s.readers[op.Node] = true
 	} else {
 		s.updaters[op.Node] = true
@@ -47,7 +47,7 @@ func (s *successes) add(op history.Op) {
 
 	if op.Wrote() {
 		s.writeEnd = max(s.writeEnd, op.End)
-		if op.In.F.Asks() {
+		if op.In.F.TakesArgument() {
 			s.storedValues++
 		}
 	}

@@ -23,15 +23,15 @@ const answerRulesProperty = "rules for answers"
 
 func misunderstood(reason string, remedy checker.Remedy) checker.Verdict {
 	return checker.Verdict{
-		Property: answerRulesProperty, Kind: checker.NotUnderstood, Summary: checker.NothingProved, Reason: reason, Remedy: remedy,
+		Property: answerRulesProperty, Kind: checker.NotUnderstood, Summary: checker.SummaryUnknown, Reason: reason, Remedy: remedy,
 	}
 }
 
 // addAnswerCheck adds a verdict to the others if the answers in h, or those to the probe, were not understood well enough.
-func (j *runJudge) addAnswerCheck(others []checker.Verdict, h *parallel.History) []checker.Verdict {
+func (rc *runChecker) addAnswerCheck(others []checker.Verdict, h *parallel.History) []checker.Verdict {
 	reason := h.Evidence.Unreadable()
 	if reason == "" {
-		probe, _ := j.readProbe() // checkProbeAnswers reports an error
+		probe, _ := rc.readProbe() // checkProbeAnswers reports an error
 		reason = parallel.Hold(probe).Evidence.Unreadable()
 	}
 
@@ -62,11 +62,11 @@ func noIdleNode(r Recorded) (checker.Property, error) {
 // excuseQuotedValues returns the verdict on a run whose store may have returned each value as a quoted string, such as "1"
 // for 1. Many correct stores keep only strings, and the description must then say so. Until it does, every read contradicts
 // the writes, so only the checks that need no values can accuse the store.
-func (j *runJudge) excuseQuotedValues(run checker.Verdict, h *parallel.History) (_ checker.Verdict, isExcused bool) {
-	if run.Status != checker.Invalid || !j.test.Described {
+func (rc *runChecker) excuseQuotedValues(run checker.Verdict, h *parallel.History) (_ checker.Verdict, isExcused bool) {
+	if run.Status != checker.Invalid || !rc.test.Described {
 		return run, false
 	}
-	example, isQuoted := findQuotedValues(h.ByKey(), j.workload.Object == history.OnCounter)
+	example, isQuoted := findQuotedValues(h.ByKey(), rc.workload.Object == history.OnCounter)
 	if !isQuoted || h.Err() != nil {
 		return run, false
 	}

@@ -62,7 +62,7 @@ type promisedLog struct {
 	test record.Record
 }
 
-func (p promisedLog) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (p promisedLog) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v, t := p.Log.Scan(keys, faults), p.test
 	if v.Status == checker.Invalid && len(t.Outages) > 0 {
 		v = promise.ScanBetweenOutages(p.Log, outagePeriods(t), keys, faults)
@@ -92,7 +92,7 @@ func withoutWatches(build RunProperty) RunProperty {
 
 type watchFilter struct{ checker.Scanner }
 
-func (f watchFilter) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (f watchFilter) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	return f.Scanner.Scan(func(yield func(string, []history.Op) bool) {
 		for key, ops := range keys {
 			if !ops[0].In.F.SpansKeys() && !yield(key, ops) { // the prefix of a watch is no key of its own

@@ -26,19 +26,19 @@ func lastingKinds(t record.Record) (kinds []string) {
 
 // crashStopHint returns a note that suggests the promise crash-stop, or nothing. It is for a violation that may come from
 // the restart of a node that has kept nothing on its disk.
-func (j *runJudge) crashStopHint(v checker.Verdict, faults []history.Span) []string {
-	t := j.test
+func (rc *runChecker) crashStopHint(v checker.Verdict, faults []history.FaultInterval) []string {
+	t := rc.test
 	if v.Status != checker.Invalid || t.Crash == record.CrashStop || !t.Described {
 		return nil
 	}
 
-	restart := slices.IndexFunc(faults, func(f history.Span) bool { return promise.IsCrash(f.Kind, t.Defined) })
+	restart := slices.IndexFunc(faults, func(f history.FaultInterval) bool { return promise.IsCrash(f.Kind, t.Defined) })
 	if restart < 0 || isViolatedWithoutFaults(v, faults[restart:]) {
 		return nil
 	}
 
 	// Senkei sees no data folder of a cluster that it did not start.
-	wroteNothing := len(t.DisksUnused) > 0 || !t.Traits().External && !nodedata.HasFiles(string(j.dir), t.GivenFiles)
+	wroteNothing := len(t.DisksUnused) > 0 || !t.Traits().External && !nodedata.HasFiles(string(rc.dir), t.GivenFiles)
 	if t.Crash != record.KeepsNothing && !wroteNothing {
 		return nil
 	}

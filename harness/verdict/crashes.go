@@ -59,7 +59,7 @@ type crashCheck struct {
 
 func (crashCheck) Name() string { return "no server crashed" }
 
-func (c crashCheck) Scan(_ iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (c crashCheck) Scan(_ iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v := c.verdict(faults)
 	v.Property = c.Name()
 	return v
@@ -68,7 +68,7 @@ func (c crashCheck) Scan(_ iter.Seq2[string, []history.Op], faults []history.Spa
 // explainedMax bounds the distinct errors that are dated.
 const explainedMax = 100
 
-func (c crashCheck) verdict(faults []history.Span) checker.Verdict {
+func (c crashCheck) verdict(faults []history.FaultInterval) checker.Verdict {
 	var (
 		crash     *nodelog.Error
 		doubts    logDoubts
@@ -158,7 +158,7 @@ func (c crashCheck) faultExplains(e nodelog.Error) bool {
 }
 
 // beforeFaults returns those of the errors that their nodes logged before any fault that could explain them.
-func (c crashCheck) beforeFaults(explained map[nodelog.Quotation]nodelog.Error, faults []history.Span) []nodelog.Error {
+func (c crashCheck) beforeFaults(explained map[nodelog.Quotation]nodelog.Error, faults []history.FaultInterval) []nodelog.Error {
 	if len(explained) == 0 {
 		return nil
 	}
@@ -174,7 +174,7 @@ func (c crashCheck) beforeFaults(explained map[nodelog.Quotation]nodelog.Error, 
 }
 
 // excusedFrom returns the earliest time at which a fault can have caused e.
-func (c crashCheck) excusedFrom(e nodelog.Error, faults []history.Span) time.Duration {
+func (c crashCheck) excusedFrom(e nodelog.Error, faults []history.FaultInterval) time.Duration {
 	wasHeld := record.ExcusedNodes(nil, nil, c.Test.HeldStarts)[e.Node]
 	for _, span := range faults {
 		mayExplain := func(s nemesis.Step) bool {

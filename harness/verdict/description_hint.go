@@ -17,21 +17,21 @@ import (
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
 // can look just like a violation, but needs no fault. So the hint is given if v has a violation before the first fault,
 // or on a key that was first used after the last.
-func (j *runJudge) descriptionHint(v checker.Verdict, h *parallel.History) []string {
-	command := checkCommand(j.test)
+func (rc *runChecker) descriptionHint(v checker.Verdict, h *parallel.History) []string {
+	command := checkCommand(rc.test)
 	if command == "" {
 		return nil
 	}
 	advice := "To test the description, run: " + command
 
-	v = checker.Merge(v.Property, append([]checker.Verdict{v}, j.wrongAnswers.Verdicts...)...)
-	hasUncertainFaults := len(record.AsPendingKills(j.test.Deviations)) > 0 // one of them may have been needed after all
+	v = checker.Merge(v.Property, append([]checker.Verdict{v}, rc.wrongAnswers.Verdicts...)...)
+	hasUncertainFaults := len(record.AsPendingKills(rc.test.Deviations)) > 0 // one of them may have been needed after all
 	if isViolatedWithoutFaults(v, h.Faults) && !hasUncertainFaults {
 		return []string{"No fault was needed for this, so it is a bug in the store's normal operation, or a mistake in the " +
 			"description. " + advice}
 	}
 
-	for _, wrong := range j.wrongAnswers.Verdicts {
+	for _, wrong := range rc.wrongAnswers.Verdicts {
 		if core := checker.CoreOf(wrong.Evidence); core != nil && !slices.Contains(h.Keys(), core.Culprit.In.Key) {
 			return []string{"That key was first used after the faults, so this may be a mistake in the description. " + advice}
 		}
@@ -98,7 +98,7 @@ func checkCommand(t record.Record) string {
 }
 
 // isViolatedWithoutFaults reports whether v, or a part of it, blames an operation that ended before all faults.
-func isViolatedWithoutFaults(v checker.Verdict, faults []history.Span) bool {
+func isViolatedWithoutFaults(v checker.Verdict, faults []history.FaultInterval) bool {
 	return HasCulprit(v, func(op history.Op) bool { return len(faults) == 0 || op.Complete < faults[0].From })
 }
 

@@ -14,7 +14,7 @@ import (
 func TestLostWriteIsReportedBeforeStaleRead(t *testing.T) {
 	write := func(v history.Value) history.Input { return history.Input{F: history.Write, Value: v} }
 	read := history.Input{F: history.Read}
-	r, page := judgeScript(t, record.Record{}, func(s *script) {
+	r, page := checkScript(t, record.Record{}, func(s *script) {
 		do := func(p history.Process, key string, in history.Input, out history.Output) {
 			in.Key = key
 			s.do(p, in, out, history.OK)
@@ -39,7 +39,7 @@ func TestLostWriteIsReportedBeforeStaleRead(t *testing.T) {
 func TestWriteThatTheProbeFindsIsNotLost(t *testing.T) {
 	read := history.Input{F: history.Read, Key: "x"}
 	judge := func(probed history.Value) record.Result {
-		r, _ := judgeScript(t, record.Record{}, func(s *script) {
+		r, _ := checkScript(t, record.Record{}, func(s *script) {
 			s.do(0, history.Input{F: history.Write, Key: "x", Value: "1"}, history.Output{}, history.OK)
 			s.now += 5 * time.Second
 			for _, s.node = range []history.NodeID{"n2", "n1"} {

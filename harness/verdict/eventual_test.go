@@ -27,7 +27,7 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 	} {
 		judge := func(test record.Record, outcome history.Outcome, final history.Value) (checker.Verdict, string) {
 			test.Workload = c.workload
-			r, page := judgeScript(t, test, func(s *script) {
+			r, page := checkScript(t, test, func(s *script) {
 				s.do(2, c.update, history.Output{Value: c.ack}, outcome)
 				s.do(0, c.read, history.Output{Value: c.fresh}, history.OK)
 				s.kill(func() {})

@@ -24,28 +24,28 @@ import (
 	"senkei/history"
 )
 
-func (j *runJudge) logs() nodelog.Logs { return j.dir.Logs(j.test) }
+func (rc *runChecker) logs() nodelog.Logs { return rc.dir.Logs(rc.test) }
 
 // gatherFacts returns the facts of a failed run. For any other, it removes the files that only a failure needs.
-func (j *runJudge) gatherFacts(ctx context.Context, r record.Result, h *parallel.History) *facts.Facts {
-	t, files := j.test, j.dir.Files()
+func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *parallel.History) *facts.Facts {
+	t, files := rc.test, rc.dir.Files()
 	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
-		j.discardEvidence(r.Checks.Status)
+		rc.discardEvidence(r.Checks.Status)
 		return nil
 	}
 	ctx, stop := parallel.WithTimeShare(ctx, 30)
 	defer stop()
 	f := facts.OfCore(checker.CoreOf(r.Checks.Evidence))
 	f.Lasting = lastingKinds(t)
-	j.addExchanges(f, h)
-	j.addDeaths(ctx, f, r)
+	rc.addExchanges(f, h)
+	rc.addDeaths(ctx, f, r)
 	if f.Window == nil {
-		f.Window = j.windowOf(ctx, r.Checks, f.Deaths, h)
+		f.Window = rc.windowOf(ctx, r.Checks, f.Deaths, h)
 	}
 	if f.Window == nil && record.IsOutage(r.Checks.Kind) {
 		f.DateOutage(h.ByKey(), gapOf(t, r.Checks))
 	}
-	cuts, err1 := j.dir.PowerCuts()
+	cuts, err1 := rc.dir.PowerCuts()
 	polls, err2 := files.ReadObservations()
 	run := facts.Run{
 		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts,
@@ -69,10 +69,10 @@ func (j *runJudge) gatherFacts(ctx context.Context, r record.Result, h *parallel
 	if t.Commit != "" {
 		f.Notes = append(f.Notes, "The checkout that holds the description was at commit `"+t.Commit+"`.")
 	}
-	if kept := nodedata.Keep(string(j.dir)); kept != "" {
+	if kept := nodedata.Keep(string(rc.dir)); kept != "" {
 		f.Notes = append(f.Notes, kept)
 	}
-	if err := errors.Join(err1, err2, j.writeTimeline(ctx, f, run, h)); err != nil {
+	if err := errors.Join(err1, err2, rc.writeTimeline(ctx, f, run, h)); err != nil {
 		f.Notes = append(f.Notes, fmt.Sprintf("These facts and timeline.log are incomplete: %v.", err))
 	}
 	return f
@@ -93,10 +93,10 @@ func gapOf(t record.Record, v checker.Verdict) *recovery.Gap {
 
 func answeredPolls(observed []polling.Observation) (polls []facts.Poll) {
 	for _, o := range observed {
-		if o.Silent {
+		if o.Unresponsive {
 			continue
 		}
-		poll := facts.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.StoreTerm()}
+		poll := facts.Poll{Node: o.Node, SentAt: o.SentAt, ReceivedAt: o.ReceivedAt, IsLeader: o.IsLeader, Term: o.StoreTerm()}
 		if o.Leader != o.Node {
 			poll.Follows = o.Leader
 		}
@@ -107,12 +107,12 @@ func answeredPolls(observed []polling.Observation) (polls []facts.Poll) {
 
 // discardEvidence removes the nodes' data, and the raw requests of a valid run. It spares a run that is still going on,
 // and whatever an earlier check has kept.
-func (j *runJudge) discardEvidence(status checker.Status) {
-	files := j.dir.Files()
-	if j.test.Ended.IsZero() {
+func (rc *runChecker) discardEvidence(status checker.Status) {
+	files := rc.dir.Files()
+	if rc.test.Ended.IsZero() {
 		return
 	}
-	nodedata.Discard(string(j.dir))
+	nodedata.Discard(string(rc.dir))
 	if _, err := os.Stat(files.TimelineLog()); err != nil && status == checker.Valid {
 		rundir.RemoveRequestLog(files.Requests())
 		_ = os.Remove(files.LogTimes()) // a leftover is harmless
@@ -120,7 +120,7 @@ func (j *runJudge) discardEvidence(status checker.Status) {
 }
 
 // addExchanges adds the raw requests to f's operations. It also restores those that the proof has cut down.
-func (j *runJudge) addExchanges(f *facts.Facts, h *parallel.History) {
+func (rc *runChecker) addExchanges(f *facts.Facts, h *parallel.History) {
 	lookup := h.Lookup()
 	var ops []history.Op
 	for i, o := range f.Operations {
@@ -130,48 +130,48 @@ func (j *runJudge) addExchanges(f *facts.Facts, h *parallel.History) {
 		}
 		ops = append(ops, f.Operations[i].Op)
 	}
-	found := rundir.FindRequests(j.dir.Files().Requests(), ops)
+	found := rundir.FindRequests(rc.dir.Files().Requests(), ops)
 	for i, op := range ops {
 		f.Operations[i].Exchanges = found[op.ID]
 	}
-	if _, err := os.Stat(j.dir.Files().Requests()); err == nil && len(found) < len(ops) {
+	if _, err := os.Stat(rc.dir.Files().Requests()); err == nil && len(found) < len(ops) {
 		f.Notes = append(f.Notes, "The raw requests of some operations were not kept.")
 	}
 }
 
 // addDeaths adds the first death of each node.
-func (j *runJudge) addDeaths(ctx context.Context, f *facts.Facts, r record.Result) {
+func (rc *runChecker) addDeaths(ctx context.Context, f *facts.Facts, r record.Result) {
 	if !r.NodeFailed() {
 		return
 	}
 	exits := map[history.NodeID]string{}
-	for _, exit := range slices.Backward(j.test.Recovery.Exits) {
+	for _, exit := range slices.Backward(rc.test.Recovery.Exits) {
 		if !exit.Killed {
 			exits[exit.Node] = exit.Line
 		}
 	}
-	f.Deaths = j.logs().Deaths(ctx, exits, j.test.AllowedLines())
+	f.Deaths = rc.logs().Deaths(ctx, exits, rc.test.AllowedLines())
 }
 
 // windowOf dates a failure that has no operations as its proof. It returns nil if it cannot.
-func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *parallel.History) *facts.Window {
+func (rc *runChecker) windowOf(ctx context.Context, v checker.Verdict, deaths []facts.Death, h *parallel.History) *facts.Window {
 	var w facts.Window
 	switch {
 	case v.Kind == record.BrokenInvariant, v.Kind == checker.DesignDiffers:
-		w.To = time.Duration(j.test.BrokenAt)
+		w.To = time.Duration(rc.test.BrokenAt)
 		w.From = w.To
 	case v.Kind == failedProgramCheck:
-		w.To = time.Duration(j.test.ProgramOutcome.FailedAt)
+		w.To = time.Duration(rc.test.ProgramOutcome.FailedAt)
 		w.From = w.To
 	case v.Kind == replicas.Diverged:
-		c, _ := compareSamples(j.test, j.dir) // the check has reported any error
+		c, _ := compareSamples(rc.test, rc.dir) // the check has reported any error
 		w.From, w.To = c.Divergence()
-	case j.test.Recovery.Unsurvivable != "": // the verdict may have excused the first node that failed
+	case rc.test.Recovery.Unsurvivable != "": // the verdict may have excused the first node that failed
 	case len(v.Parts) > 0 && v.Parts[0].Kind == record.ForbiddenLine:
-		w.To = j.firstForbiddenLine(ctx)
+		w.To = rc.firstForbiddenLine(ctx)
 		w.From = w.To
 	case len(deaths) == 0:
-	case v.Kind == recovery.Crashed, v.Status == checker.Unknown, v.Kind == recovery.NoRestart && j.wasFinal(deaths[0], h):
+	case v.Kind == recovery.Crashed, v.Status == checker.Unknown, v.Kind == recovery.NoRestart && rc.wasFinal(deaths[0], h):
 		w = facts.Window{From: deaths[0].At, To: deaths[0].At}
 	}
 	if w.To <= 0 {
@@ -181,19 +181,19 @@ func (j *runJudge) windowOf(ctx context.Context, v checker.Verdict, deaths []fac
 }
 
 // firstForbiddenLine returns the time of the line that [Recorded.checkLines] reports, or 0.
-func (j *runJudge) firstForbiddenLine(ctx context.Context) time.Duration {
-	forbidden, _ := nodelog.Compile(j.test.Logs.Fail) // the check has compiled them
-	allowed := j.test.AllowedLines()
-	for _, n := range j.test.Nodes {
-		if line, _ := nodelog.Find(j.dir.Files(), n, forbidden, allowed); line != "" {
-			return j.logs().FirstMatch(ctx, n, forbidden, allowed)
+func (rc *runChecker) firstForbiddenLine(ctx context.Context) time.Duration {
+	forbidden, _ := nodelog.Compile(rc.test.Logs.Fail) // the check has compiled them
+	allowed := rc.test.AllowedLines()
+	for _, n := range rc.test.Nodes {
+		if line, _ := nodelog.Find(rc.dir.Files(), n, forbidden, allowed); line != "" {
+			return rc.logs().FirstMatch(ctx, n, forbidden, allowed)
 		}
 	}
 	return 0
 }
 
 // wasFinal reports whether a node served no client after a death, and was down at the end.
-func (j *runJudge) wasFinal(d facts.Death, h *parallel.History) bool {
+func (rc *runChecker) wasFinal(d facts.Death, h *parallel.History) bool {
 	isServed := func(op history.Op) bool {
 		return op.Node == d.Node && op.Outcome == history.OK && op.Start > d.At && op.In.F != history.Follow
 	}
@@ -202,5 +202,5 @@ func (j *runJudge) wasFinal(d facts.Death, h *parallel.History) bool {
 			return false
 		}
 	}
-	return slices.ContainsFunc(j.test.Recovery.Down, func(down recovery.DownNode) bool { return down.Node == d.Node })
+	return slices.ContainsFunc(rc.test.Recovery.Down, func(down recovery.DownNode) bool { return down.Node == d.Node })
 }

@@ -37,12 +37,12 @@ func TestASlowStartOrEndDoesNotHideThatTheClientsStoppedEarly(t *testing.T) {
 
 func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {
 	const s = time.Second
-	j := runJudge{test: record.Record{Outcome: record.Outcome{BrokenAt: record.Duration(13 * s)}}}
+	j := runChecker{test: record.Record{Outcome: record.Outcome{BrokenAt: record.Duration(13 * s)}}}
 	for name, f := range map[string]*facts.Facts{
 		"an invariant": {Window: j.windowOf(t.Context(), checker.Verdict{Kind: record.BrokenInvariant}, nil, nil)},
 		"an outage":    {Outage: &facts.Window{From: 13 * s, To: 14 * s}},
 	} {
-		from, to := excerptPeriod(f, []history.Span{{Start: s}, {Start: 12 * s}, {Start: 60 * s}}, 90*s)
+		from, to := excerptPeriod(f, []history.FaultInterval{{Start: s}, {Start: 12 * s}, {Start: 60 * s}}, 90*s)
 		require.Equal(t, 12*s-excerptLead, from, name)
 		require.Less(t, to, 20*s, name)
 	}
@@ -51,7 +51,7 @@ func TestTheLogExcerptCoversTheTimeWhenThingsWentWrong(t *testing.T) {
 func TestTheTimelineGivesAnEndOnlyToAFaultThatLasted(t *testing.T) {
 	const s = time.Second
 	line := timeline.New(0)
-	addFaults(line, facts.Run{Faults: []history.Span{
+	addFaults(line, facts.Run{Faults: []history.FaultInterval{
 		{Text: "n1 is asked to hand over", Start: s, End: s}, {Text: "cut the power of n2", Start: 2 * s, End: 3 * s},
 	}}, nil)
 
@@ -66,7 +66,7 @@ func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {
 	const ms = time.Millisecond
 	killFragile := nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{"n1"}}}
 	applied := nemesis.Schedule{{At: 100 * ms, For: 100 * ms, Fault: killFragile}}
-	polls := []polling.Observation{{Asked: 300 * ms, Silent: true}, {Asked: 300 * ms}, {Asked: 400 * ms, Told: 410 * ms}}
+	polls := []polling.Observation{{SentAt: 300 * ms, Unresponsive: true}, {SentAt: 300 * ms}, {SentAt: 400 * ms, ReceivedAt: 410 * ms}}
 	polls[0].Node, polls[1].Node, polls[2].Node = "n1", "n2", "n1"
 
 	require.Equal(t, []expect.Downtime{{Node: "n1", From: 200 * ms, To: 410 * ms}}, briefStartups(record.Record{}, applied, polls))

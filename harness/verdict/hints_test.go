@@ -27,7 +27,7 @@ func describedRun(t *testing.T, test record.Record, events, probe string) record
 	return dir
 }
 
-func judgeHistory(t *testing.T, dir record.Dir) record.Result {
+func checkHistory(t *testing.T, dir record.Dir) record.Result {
 	r, err := Judge(t.Context(), dir, workloads.Register(), Options{})
 	require.NoError(t, err)
 	require.Equal(t, checker.Invalid, r.Checks.Status, r.Reason)
@@ -49,7 +49,7 @@ func readEvents(key, value string) string {
 
 func TestAWrongAnswerToTheProbeAlonePointsToTheDescription(t *testing.T) {
 	for _, faults := range []string{"", killEvents} {
-		r := judgeHistory(t, describedRun(t, record.Record{}, writeOfOne+faults+readEvents("k1", "1"), readEvents("new", `""`)))
+		r := checkHistory(t, describedRun(t, record.Record{}, writeOfOne+faults+readEvents("k1", "1"), readEvents("new", `""`)))
 		warnings := strings.Join(r.Warnings(), "\n")
 		require.Contains(t, warnings, "senkei system check store.yaml")
 		require.Equal(t, faults == "", strings.Contains(warnings, "No fault was needed"), warnings)
@@ -60,10 +60,10 @@ func TestAFailedWriteThatTookEffectNamesItsRule(t *testing.T) {
 	const failedWrite = `{"process":0,"type":"invoke","f":"write","key":"k1","value":2}
 {"process":0,"type":"fail","f":"write","key":"k1","value":2,"error":"503","error_kind":"not-leader"}
 `
-	r := judgeHistory(t, describedRun(t, record.Record{}, writeOfOne+failedWrite+readEvents("k1", "2"), ""))
+	r := checkHistory(t, describedRun(t, record.Record{}, writeOfOne+failedWrite+readEvents("k1", "2"), ""))
 	require.Contains(t, strings.Join(r.Warnings(), "\n"), "`is: not-leader`")
 
-	r = judgeHistory(t, describedRun(t, record.Record{}, writeOfOne+failedWrite+readEvents("k1", "3"), ""))
+	r = checkHistory(t, describedRun(t, record.Record{}, writeOfOne+failedWrite+readEvents("k1", "3"), ""))
 	require.NotContains(t, strings.Join(r.Warnings(), "\n"), "`is: ")
 }
 
@@ -81,7 +81,7 @@ func TestAnUnreadableAnswerToTheProbeIsNoPass(t *testing.T) {
 func TestAnUnconfirmedFaultIsNotDenied(t *testing.T) {
 	test := record.Record{Outcome: record.Outcome{Deviations: []nemesis.Deviation{{Cause: nemesis.FaultUnconfirmed, Kind: "pause", To: time.Second}}}}
 	lostWrite := writeOfOne + readEvents("k1", "null")
-	r := judgeHistory(t, describedRun(t, test, lostWrite+killEvents, ""))
+	r := checkHistory(t, describedRun(t, test, lostWrite+killEvents, ""))
 
 	explanation := strings.Join(r.Checks.Because(), " ")
 	require.Contains(t, explanation, "No confirmed fault was in force")
@@ -92,5 +92,5 @@ func TestTheRequestsOfABurstEndWithinItsSpan(t *testing.T) {
 	spans := surgeSpans(record.Record{Test: record.Test{OpTimeout: record.Duration(2 * time.Second)}}, nemesis.Schedule{
 		{At: time.Second}, {At: 5500 * time.Millisecond, Load: nemesis.Burst},
 	})
-	require.Equal(t, []history.Span{{Start: 5 * time.Second, End: 8500 * time.Millisecond}}, spans)
+	require.Equal(t, []history.FaultInterval{{Start: 5 * time.Second, End: 8500 * time.Millisecond}}, spans)
 }

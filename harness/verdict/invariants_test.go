@@ -62,6 +62,6 @@ func TestABrokenRuleOfAnEarlierReleaseKeepsItsTime(t *testing.T) {
 
 func TestUnderABrokenRuleTheCheckersSpeakOfTheClientsHistory(t *testing.T) {
 	o := &record.SecondOpinion{Keys: 1, Accepted: 1}
-	new(runJudge).summarize(o, checker.Invalid)
+	new(runChecker).summarize(o, checker.Invalid)
 	require.Equal(t, "Porcupine and Senkei's checker found no anomaly in the clients' history", o.Summary)
 }

@@ -101,8 +101,8 @@ func Judge(ctx context.Context, dir record.Dir, w workloads.Workload, o Options)
 	return j.result, errors.Join(run.Unwritten, err, run.Close())
 }
 
-// runJudge holds the state of one call to [Judge].
-type runJudge struct {
+// runChecker holds the state of one call to [Judge].
+type runChecker struct {
 	Options
 	dir        record.Dir
 	test       record.Record
@@ -116,8 +116,8 @@ type runJudge struct {
 	result       record.Result       // begun by check, and completed by write
 }
 
-func newRunJudge(dir record.Dir, t record.Record, w workloads.Workload, o Options) *runJudge {
-	return &runJudge{
+func newRunJudge(dir record.Dir, t record.Record, w workloads.Workload, o Options) *runChecker {
+	return &runChecker{
 		Options: o, dir: dir, test: t, workload: t.AdaptWorkload(w),
 		readProbe: sync.OnceValues(func() (history.History, error) { return history.ReadFile(dir.Files().Probe()) }),
 	}
@@ -125,16 +125,16 @@ func newRunJudge(dir record.Dir, t record.Record, w workloads.Workload, o Option
 
 // needsWholeHistory reports whether a long history must be held in memory instead of being streamed. The
 // message trace of a simulated run needs all operations.
-func (j *runJudge) needsWholeHistory() bool {
-	if j.Limits.Orders || j.Checks != nil || j.test.Traits().InProcess {
+func (rc *runChecker) needsWholeHistory() bool {
+	if rc.Limits.Orders || rc.Checks != nil || rc.test.Traits().InProcess {
 		return true
 	}
-	return parallel.NeedsWhole(j.workload.Property) || slices.ContainsFunc(j.properties, parallel.NeedsWhole)
+	return parallel.NeedsWhole(rc.workload.Property) || slices.ContainsFunc(rc.properties, parallel.NeedsWhole)
 }
 
-// write completes j.result, and writes the run's result and reports.
-func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
-	t, h := j.test, checked.Ops
+// write completes rc.result, and writes the run's result and reports.
+func (rc *runChecker) write(ctx context.Context, checked *pipeline.Result, lim checker.Limits) error {
+	t, h := rc.test, checked.Ops
 	if t.HasOnlyProgram() {
 		checked.Notes = nil // they say that the history is empty
 	}
@@ -142,12 +142,12 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 		checked.Verdict = violation.WithUnconfirmedFaults(checked.Verdict)
 	}
 	r := ResultOf(checked)
-	r.BrokenKeys, r.Expectations = j.result.BrokenKeys, j.result.Expectations
-	if secondopinion.Applies(j.workload.Property) {
-		r.Algorithm = j.Limits.Algorithm
+	r.BrokenKeys, r.Expectations = rc.result.BrokenKeys, rc.result.Expectations
+	if secondopinion.Applies(rc.workload.Property) {
+		r.Algorithm = rc.Limits.Algorithm
 	}
-	if r.Porcupine = j.result.Porcupine; r.Porcupine != nil {
-		j.summarize(r.Porcupine, r.Checks.Status)
+	if r.Porcupine = rc.result.Porcupine; r.Porcupine != nil {
+		rc.summarize(r.Porcupine, r.Checks.Status)
 	}
 	r.Observed, r.Missed, r.Fired = t.Observed, t.Missed, t.Fired
 	r.Situations, r.Failover = t.Situations, t.Failover
@@ -156,46 +156,46 @@ func (j *runJudge) write(ctx context.Context, checked *pipeline.Result, lim chec
 	for _, kind := range t.Unanswered { // so that no summary takes it for tested
 		delete(r.Faults, kind)
 	}
-	j.signShortestProof(&r, h)
+	rc.signShortestProof(&r, h)
 
 	r.Notes = slices.Concat(r.Notes, t.ProblemNotes(r.Checks), t.Notes)
 	if r.Checks.Status == checker.Valid {
 		r.Notes = append(r.Notes, t.Untested...)
 		r.NotTested = slices.Concat(untested.Operations(t.Without), t.NotTested)
 	}
-	r.Notes = append(r.Notes, j.descriptionHint(r.Checks, h)...)
-	r.Notes = append(r.Notes, j.crashStopHint(r.Checks, h.Faults)...)
+	r.Notes = append(r.Notes, rc.descriptionHint(r.Checks, h)...)
+	r.Notes = append(r.Notes, rc.crashStopHint(r.Checks, h.Faults)...)
 	r.Notes = append(r.Notes, peerListHint(t, r.Checks)...)
 	if r.Counts.Total() > 0 && r.Counts.OK == 0 {
 		r.CheckDescription = checkCommand(t)
 	}
 	r.SortNotes(t)
-	if j.VerdictOnly {
-		j.result = r
+	if rc.VerdictOnly {
+		rc.result = r
 		return nil
 	}
 
 	h.Illustrate(ctx, r.Checks)
 	r.Notes = append(r.Notes, ruleHint(t, r.Checks)...)
-	r.Replay = cmp.Or(replayCommand(j.dir, t, r.Checks), t.Replay)
-	r.Facts = j.gatherFacts(ctx, r, h)
-	if j.Limits.Orders {
+	r.Replay = cmp.Or(replayCommand(rc.dir, t, r.Checks), t.Replay)
+	r.Facts = rc.gatherFacts(ctx, r, h)
+	if rc.Limits.Orders {
 		r.History = &h.History
 	}
 	var err error
-	if j.Annotate != nil {
+	if rc.Annotate != nil {
 		share, stop := parallel.WithTimeShare(ctx, 50) // the rest is for the report
 		share, release := parallel.GuardMemory(share, lim)
-		err = j.Annotate(share, &r)
+		err = rc.Annotate(share, &r)
 		release()
 		stop()
 	}
 
-	err = errors.Join(err, j.writeFiles(ctx, h, &r, lim))
+	err = errors.Join(err, rc.writeFiles(ctx, h, &r, lim))
 	if errors.Is(err, syscall.ENOSPC) {
 		r.Unwritten, err = err.Error(), nil
 	}
-	j.result = r
+	rc.result = r
 	return err
 }
 
@@ -234,14 +234,14 @@ func ResultOf(checked *pipeline.Result) record.Result {
 
 // signShortestProof signs r, and lets it explain the violation with the shortest proof among those that leave its
 // signatures as they are. Users keep signatures, and shrinking follows the first.
-func (j *runJudge) signShortestProof(r *record.Result, h *parallel.History) {
-	j.dir.Sign(r, j.test, h.Lookup(), j.wrongAnswers)
+func (rc *runChecker) signShortestProof(r *record.Result, h *parallel.History) {
+	rc.dir.Sign(r, rc.test, h.Lookup(), rc.wrongAnswers)
 
 	isSame := func(a, b signature.Failure) bool { return a.Entry() == b.Entry() && a.Former == b.Former }
 	for _, simpler := range violation.Simpler(r.Checks, h.Faults) {
 		other := *r
 		other.Checks, other.Reason = simpler, simpler.Reason
-		j.dir.Sign(&other, j.test, h.Lookup(), j.wrongAnswers)
+		rc.dir.Sign(&other, rc.test, h.Lookup(), rc.wrongAnswers)
 		if slices.EqualFunc(other.Failures, r.Failures, isSame) {
 			*r = other
 			return

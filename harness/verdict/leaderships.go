@@ -40,7 +40,7 @@ func leadershipPeriods(observations []polling.Observation) []report.Leadership {
 		if n.period >= 0 {
 			p := &periods[n.period]
 			if n.led {
-				p.Latest = o.Told
+				p.Latest = o.ReceivedAt
 			}
 			// If the node claims to lead in the same term as before, it has led all along, even if it missed
 			// some polls in between.
@@ -50,21 +50,21 @@ func leadershipPeriods(observations []polling.Observation) []report.Leadership {
 			// terms of its own; see syntheticTerms. We then assume that it has led all along only if it also
 			// claimed to lead in the previous poll.
 			stillLeads := o.Term == 0 && n.led
-			continues = o.Leads && (sameTerm || stillLeads)
+			continues = o.IsLeader && (sameTerm || stillLeads)
 			if continues {
-				p.To, p.Latest = max(p.From, o.Asked), o.Told
+				p.To, p.Latest = max(p.From, o.SentAt), o.ReceivedAt
 			}
 		}
 		switch {
-		case o.Leads && !continues:
+		case o.IsLeader && !continues:
 			n.period, n.term = len(periods), o.Term
 			periods = append(periods, report.Leadership{
-				Node: o.Node, Term: o.StoreTerm(), Earliest: n.asked, From: o.Told, To: o.Told, Latest: o.Told,
+				Node: o.Node, Term: o.StoreTerm(), Earliest: n.asked, From: o.ReceivedAt, To: o.ReceivedAt, Latest: o.ReceivedAt,
 			})
-		case !o.Leads && !o.Silent:
+		case !o.IsLeader && !o.Unresponsive:
 			n.period = -1
 		}
-		n.asked, n.led = o.Asked, o.Leads
+		n.asked, n.led = o.SentAt, o.IsLeader
 	}
 	return periods
 }
@@ -99,8 +99,8 @@ func oneLeaderPerTerm(kinds nemesis.Table) RunProperty {
 			return nil, nil
 		}
 
-		v := checker.Verdict{Kind: election.SharedTermKind, Summary: checker.NothingProved, Reason: shared.String()}
-		switch fault := faultThatLosesVotes(t, applied, kinds, shared.Second.Told); {
+		v := checker.Verdict{Kind: election.SharedTermKind, Summary: checker.SummaryUnknown, Reason: shared.String()}
+		switch fault := faultThatLosesVotes(t, applied, kinds, shared.Second.ReceivedAt); {
 		case fault != "" && isReference:
 			v.Reason += fmt.Sprintf(" The %s fault may have made a node forget its vote. Repeat the run without it.", fault)
 		case fault != "":
@@ -138,7 +138,7 @@ func electionPolls(t record.Record, seen []polling.Observation, applied nemesis.
 
 	// A server that has joined again goes by a new name, under which it would count as a second leader.
 	for _, o := range answeredPolls(seen) {
-		if o.Told < end && (o.Follows == "" || slices.Contains(t.Nodes, o.Follows)) {
+		if o.ReceivedAt < end && (o.Follows == "" || slices.Contains(t.Nodes, o.Follows)) {
 			polls = append(polls, election.Poll(o))
 		}
 	}

@@ -38,11 +38,11 @@ func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
 	} {
 		var seen []polling.Observation
 		for i, answer := range answers {
-			o := polling.Observation{Asked: time.Duration(10 * i), Told: time.Duration(10*i + 1), Silent: answer == '?'}
+			o := polling.Observation{SentAt: time.Duration(10 * i), ReceivedAt: time.Duration(10*i + 1), Unresponsive: answer == '?'}
 			other := o
 			o.Node, other.Status = "n1", cluster.Status{Node: "n2"}
 			if answer >= '0' && answer <= '9' {
-				o.Leads, o.Term = true, uint64(answer-'0')
+				o.IsLeader, o.Term = true, uint64(answer-'0')
 			}
 			seen = append(seen, o, other)
 		}
@@ -50,16 +50,16 @@ func TestLeadershipsFollowANodesOwnAnswers(t *testing.T) {
 	}
 }
 
-// judgeTerms returns the verdict on polls that commas separate. In the answer "127", n1 names n2 as the leader of term 7.
+// checkTerms returns the verdict on polls that commas separate. In the answer "127", n1 names n2 as the leader of term 7.
 // Poll i is at i seconds.
-func judgeTerms(t *testing.T, test record.Record, applied nemesis.Schedule, polls string) checker.Verdict {
+func checkTerms(t *testing.T, test record.Record, applied nemesis.Schedule, polls string) checker.Verdict {
 	var lines bytes.Buffer
 	for i, poll := range strings.Split(polls, ",") {
 		at := time.Duration(i) * time.Second
 		for word := range strings.FieldsSeq(poll) {
 			n, leader := history.NodeID("n"+word[:1]), history.NodeID("n"+word[1:2])
-			status := cluster.Status{Node: n, Leader: leader, Leads: n == leader, Term: uint64(word[2] - '0')}
-			require.NoError(t, json.NewEncoder(&lines).Encode(polling.Observation{Asked: at, Told: at, Status: status}))
+			status := cluster.Status{Node: n, Leader: leader, IsLeader: n == leader, Term: uint64(word[2] - '0')}
+			require.NoError(t, json.NewEncoder(&lines).Encode(polling.Observation{SentAt: at, ReceivedAt: at, Status: status}))
 		}
 	}
 	dir := record.Dir(t.TempDir())
@@ -106,7 +106,7 @@ func TestTwoLeadersOfATermAreNeverValid(t *testing.T) {
 		"a crash took the votes":           {diskless, at(1, nemesis.Kill{Targets: n3}), usurpedTerm, valid},
 		"the crash came afterwards":        {diskless, at(9, nemesis.Kill{Targets: n3}), usurpedTerm, invalid},
 	} {
-		v := judgeTerms(t, c.test, c.applied, c.polls)
+		v := checkTerms(t, c.test, c.applied, c.polls)
 		require.Equal(t, c.want, v.Status, "%s: %s", name, v.Reason)
 		require.Equal(t, c.want == valid, v.Reason == "", name)
 	}
@@ -119,14 +119,14 @@ func TestACandidateThatNamesItsOldLeaderExcusesNoSharedTerm(t *testing.T) {
 		"its leader led for long": "117 217, 117 217, 227, 227, 227 327, 227 328",
 	} {
 		t.Run(name, func(t *testing.T) {
-			require.NotEqual(t, checker.Valid, judgeTerms(t, record.Record{Test: record.Test{Described: true}}, nil, polls).Status)
+			require.NotEqual(t, checker.Valid, checkTerms(t, record.Record{Test: record.Test{Described: true}}, nil, polls).Status)
 		})
 	}
 }
 
 func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
 	const takeover = "117 217 317, 117 217 317, 117 227 327, 117 227 327"
-	v := judgeTerms(t, record.Record{Test: record.Test{Described: true}}, nil, takeover)
+	v := checkTerms(t, record.Record{Test: record.Test{Described: true}}, nil, takeover)
 	require.Equal(t, checker.Unknown, v.Status)
 	v = checker.Merge("run", withSharedTermFirst([]checker.Verdict{unproved("the nodes did not agree on a leader"), v})...)
 
@@ -134,7 +134,7 @@ func TestTheNamedLineSettlesASharedTerm(t *testing.T) {
 	for _, line := range regexp.MustCompile("`(terms: .*?)`").FindAllStringSubmatch(v.Reason, -1) {
 		var promised description.Promise
 		require.NoError(t, yaml.Unmarshal([]byte(line[1]), &promised))
-		settled = append(settled, judgeTerms(t, record.Record{Test: record.Test{Described: true, Terms: promised.Terms.String()}}, nil, takeover).Status)
+		settled = append(settled, checkTerms(t, record.Record{Test: record.Test{Described: true, Terms: promised.Terms.String()}}, nil, takeover).Status)
 	}
 	require.Equal(t, []checker.Status{checker.Invalid, checker.Valid}, settled)
 }

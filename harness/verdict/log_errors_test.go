@@ -173,13 +173,13 @@ func TestErrorsInTheOutputOfNodesAndWorkloadPrograms(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			output := "started\n" + c.output + "going on\n"
 
-			node := judgeNodeLog(t, output, record.Record{}, nil)
+			node := checkNodeLog(t, output, record.Record{}, nil)
 			require.Equal(t, c.node, node.Status, node.Reason)
 			if c.node == unknown {
 				allowed := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Allow: namedPatterns(t, node.Reason, "allow")}}}
-				require.Equal(t, valid, judgeNodeLog(t, output, allowed, nil).Status, node.Reason)
+				require.Equal(t, valid, checkNodeLog(t, output, allowed, nil).Status, node.Reason)
 				forbidden := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Fail: namedPatterns(t, node.Reason, "fail")}}}
-				require.Equal(t, invalid, judgeNodeLog(t, output, forbidden, nil).Status, node.Reason)
+				require.Equal(t, invalid, checkNodeLog(t, output, forbidden, nil).Status, node.Reason)
 			}
 
 			doubt := doubtOfProgram(t, output, nil)
@@ -211,7 +211,7 @@ func TestAFaultExcusesOnlyTheErrorsThatItCauses(t *testing.T) {
 		{nemesis.Clock{Targets: n1, Rate: 80}, diskError, checker.Unknown},
 		{nemesis.Kill{Targets: n1}, "Segmentation fault\n", checker.Unknown},
 	} {
-		v := judgeNodeLog(t, c.log, record.Record{}, nemesis.Schedule{{At: time.Second, For: time.Second, Fault: c.fault}})
+		v := checkNodeLog(t, c.log, record.Record{}, nemesis.Schedule{{At: time.Second, For: time.Second, Fault: c.fault}})
 		require.Equal(t, c.want, v.Status, "%v: %s", c.fault, c.log)
 	}
 }
@@ -222,12 +222,12 @@ func TestAForbiddenLineAfterAHarshFaultNamesTheLineThatAllowsIt(t *testing.T) {
 	applied := nemesis.Schedule{{At: time.Second, For: time.Second, Fault: fault}}
 
 	test := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Fail: []string{"FATAL"}}}}
-	v := judgeNodeLog(t, log, test, applied)
+	v := checkNodeLog(t, log, test, applied)
 	require.Equal(t, checker.Unknown, v.Status)
 	require.Contains(t, v.Reason, "`allow: ['(?:FATAL): cannot sync page']` under logs")
 
 	test.Logs.Allow = []string{"(?:FATAL): cannot sync page"}
-	require.Equal(t, checker.Valid, judgeNodeLog(t, log, test, applied).Status)
+	require.Equal(t, checker.Valid, checkNodeLog(t, log, test, applied).Status)
 }
 
 func TestAConnectionThatOnlySenkeiClosedMayExplainAForbiddenLine(t *testing.T) {
@@ -237,7 +237,7 @@ func TestAConnectionThatOnlySenkeiClosedMayExplainAForbiddenLine(t *testing.T) {
 	}
 	const log = "the stream was cut\n"
 
-	v := judgeNodeLog(t, log, test, nil)
+	v := checkNodeLog(t, log, test, nil)
 	require.Equal(t, checker.Unknown, v.Status)
 	require.Contains(t, v.Reason, "closed 3 idle connections")
 
@@ -247,11 +247,11 @@ func TestAConnectionThatOnlySenkeiClosedMayExplainAForbiddenLine(t *testing.T) {
 	} {
 		applied, err := nemesis.ReadSchedule(strings.NewReader("- {at: 1s, for: 1s, fault: "+fault+", targets: [n1]}"), nemesis.Kinds())
 		require.NoError(t, err)
-		require.Equal(t, want, judgeNodeLog(t, log, test, applied).Status, fault)
+		require.Equal(t, want, checkNodeLog(t, log, test, applied).Status, fault)
 	}
 
-	require.Equal(t, checker.Valid, judgeNodeLog(t, "started\n", test, nil).Status)
-	require.Equal(t, checker.Invalid, judgeNodeLog(t, pythonThread("AssertionError"), test, nil).Status)
+	require.Equal(t, checker.Valid, checkNodeLog(t, "started\n", test, nil).Status)
+	require.Equal(t, checker.Invalid, checkNodeLog(t, pythonThread("AssertionError"), test, nil).Status)
 }
 
 func TestAFaultExcusesNoEarlierError(t *testing.T) {
@@ -267,7 +267,7 @@ func TestAFaultExcusesNoEarlierError(t *testing.T) {
 
 		p, err := noCrashes(nemesis.Kinds())(r)
 		require.NoError(t, err)
-		h := history.History{Faults: []history.Span{{Kind: fault.Kind(), Start: 2 * time.Second}}}
+		h := history.History{Faults: []history.FaultInterval{{Kind: fault.Kind(), Start: 2 * time.Second}}}
 		require.Equal(t, want, p.Check(t.Context(), h, checker.Limits{}).Status, loggedAt)
 	}
 }
@@ -275,7 +275,7 @@ func TestAFaultExcusesNoEarlierError(t *testing.T) {
 func TestAnExitShowsThatAnAssertionWasNotHandled(t *testing.T) {
 	var test record.Record
 	test.Recovery.Exits = []cluster.ExitError{{Node: "n1", Line: "AssertionError: gap"}}
-	require.Equal(t, checker.Invalid, judgeNodeLog(t, pythonTraceback("<module>", "AssertionError: gap"), test, nil).Status)
+	require.Equal(t, checker.Invalid, checkNodeLog(t, pythonTraceback("<module>", "AssertionError: gap"), test, nil).Status)
 }
 
 func TestNoPartOfALogIsSkippedInSilence(t *testing.T) {
@@ -286,22 +286,22 @@ func TestNoPartOfALogIsSkippedInSilence(t *testing.T) {
 		nodelog.DroppedWords + " these earlier lines",
 		"dump of " + strings.Repeat("page ", 4<<20),
 	} {
-		v := judgeNodeLog(t, "started\n"+gap+"\n", record.Record{}, nil)
+		v := checkNodeLog(t, "started\n"+gap+"\n", record.Record{}, nil)
 		require.Equal(t, checker.Unknown, v.Status)
 
 		allowed := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Allow: namedPatterns(t, v.Reason, "allow")}}}
-		require.Equal(t, checker.Valid, judgeNodeLog(t, "started\n"+gap+"\n", allowed, nil).Status)
+		require.Equal(t, checker.Valid, checkNodeLog(t, "started\n"+gap+"\n", allowed, nil).Status)
 	}
 
 	forbidden := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Fail: []string{"corrupt"}}}}
 	long := strings.Repeat("page ", 1<<19)
-	require.Equal(t, checker.Valid, judgeNodeLog(t, long+"\n", forbidden, nil).Status)
-	require.Equal(t, checker.Invalid, judgeNodeLog(t, long+"corrupt\n", forbidden, nil).Status)
+	require.Equal(t, checker.Valid, checkNodeLog(t, long+"\n", forbidden, nil).Status)
+	require.Equal(t, checker.Invalid, checkNodeLog(t, long+"corrupt\n", forbidden, nil).Status)
 }
 
 func TestTheNamedLineKeepsThePatternsOfTheDescription(t *testing.T) {
 	test := record.Record{Derived: record.Derived{Logs: cluster.LogChecks{Allow: []string{"it's fine"}}}}
-	v := judgeNodeLog(t, pythonThread("KeyError: 7"), test, nil)
+	v := checkNodeLog(t, pythonThread("KeyError: 7"), test, nil)
 	require.Contains(t, v.Reason, "`allow: ['it''s fine', '\\bKeyError(:|$)']` under logs")
 }
 
@@ -328,8 +328,8 @@ func recordNodeLog(t *testing.T, log string, test record.Record, applied nemesis
 	return Recorded{Dir: dir, Test: test}
 }
 
-// judgeNodeLog returns the verdict of the checks of logs on the run of recordNodeLog.
-func judgeNodeLog(t *testing.T, log string, test record.Record, applied nemesis.Schedule) checker.Verdict {
+// checkNodeLog returns the verdict of the checks of logs on the run of recordNodeLog.
+func checkNodeLog(t *testing.T, log string, test record.Record, applied nemesis.Schedule) checker.Verdict {
 	table := []RunProperty{noCrashes(nemesis.Kinds()), noForbiddenLines(nemesis.Kinds())}
 	properties, err := propertiesOf(recordNodeLog(t, log, test, applied), table)
 	require.NoError(t, err)

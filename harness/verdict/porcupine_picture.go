@@ -23,7 +23,7 @@ import (
 
 // writePorcupinePicture draws the key that the verdict is about, or else the busiest key. It removes the picture of an
 // earlier verdict if there is nothing to draw, or no time.
-func (j *runJudge) writePorcupinePicture(ctx context.Context, h *parallel.History, r record.Result, lim checker.Limits) error {
+func (rc *runChecker) writePorcupinePicture(ctx context.Context, h *parallel.History, r record.Result, lim checker.Limits) error {
 	key := keyToDraw(h, r)
 	ops, err := h.Lookup()(key)
 	if err != nil {
@@ -31,27 +31,27 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *parallel.Histor
 	}
 
 	// A workload may have a picture for every run. Any that is linearizable gets one for a violation.
-	paint := secondopinion.Painter(j.workload.Timeline)
-	if core := j.violationOf(key); core != nil && r.Porcupine != nil {
+	paint := secondopinion.Painter(rc.workload.Timeline)
+	if core := rc.violationOf(key); core != nil && r.Porcupine != nil {
 		h.Illustrate(ctx, checker.Verdict{Evidence: core})
-		ops = j.excerpt(r, ops, core)
+		ops = rc.excerpt(r, ops, core)
 
 		// The verdict may name other operations than the key's first violation does, as for a lost write.
 		related := slices.Concat(violation.Listed(core), violation.Listed(checker.CoreOf(r.Checks.Evidence)))
-		explained := secondopinion.PainterOf(j.workload.Property, core, related)
-		hasOwnPicture := paint != nil && !isBuiltIn(j.workload)
+		explained := secondopinion.PainterOf(rc.workload.Property, core, related)
+		hasOwnPicture := paint != nil && !isBuiltIn(rc.workload)
 		if explained != nil && !hasOwnPicture {
 			paint = explained
 		}
 	}
 	if paint == nil || len(ops) == 0 {
-		_ = os.Remove(j.dir.Timeline()) // there may be none
+		_ = os.Remove(rc.dir.Timeline()) // there may be none
 		return nil
 	}
 
 	ctx, stop := parallel.WithTimeShare(ctx, 30)
 	defer stop()
-	err = writePage(ctx, j.dir.Timeline(), func(w io.Writer) error {
+	err = writePage(ctx, rc.dir.Timeline(), func(w io.Writer) error {
 		var drawn bytes.Buffer
 		if err := paint(ctx, history.History{Ops: ops, Faults: h.Faults}, lim, &drawn); err != nil {
 			return err
@@ -69,14 +69,14 @@ func (j *runJudge) writePorcupinePicture(ctx context.Context, h *parallel.Histor
 }
 
 // excerpt returns those of a key's operations that the picture of its violation shows, or nil if none would do.
-func (j *runJudge) excerpt(r record.Result, ops []history.Op, core *checker.Core) []history.Op {
+func (rc *runChecker) excerpt(r record.Result, ops []history.Op, core *checker.Core) []history.Op {
 	if proof := secondopinion.Proof(core); proof != nil {
 		return proof
 	}
 
 	// A store that permits some anomalies may have had them before its violation, and a picture of all that came
 	// before would blame the first of those.
-	isStrict := !j.test.Guarantees().MayLag() && j.test.Crash != record.KeepsAcknowledged && len(j.test.Outages) == 0
+	isStrict := !rc.test.Guarantees().MayLag() && rc.test.Crash != record.KeepsAcknowledged && len(rc.test.Outages) == 0
 	if !isStrict || !confirmsKey(r.Porcupine, core.Key) {
 		return nil
 	}
@@ -96,8 +96,8 @@ func keyToDraw(h *parallel.History, r record.Result) string {
 }
 
 // violationOf returns a copy of the evidence that a key breaks the workload's property, or nil if there is none.
-func (j *runJudge) violationOf(key string) *checker.Core {
-	for _, part := range j.byKey.Parts {
+func (rc *runChecker) violationOf(key string) *checker.Core {
+	for _, part := range rc.byKey.Parts {
 		if core := checker.CoreOf(part.Evidence); core != nil && part.Key == key && part.Status == checker.Invalid {
 			copied := *core
 			return &copied

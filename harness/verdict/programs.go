@@ -63,13 +63,13 @@ type programProperty struct{ test record.Record }
 
 func (programProperty) Name() string { return "workload assertions" }
 
-func (p programProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (p programProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v := p.verdict(faults)
 	v.Property = p.Name()
 	return v
 }
 
-func (p programProperty) verdict(faults []history.Span) checker.Verdict {
+func (p programProperty) verdict(faults []history.FaultInterval) checker.Verdict {
 	outcome := p.test.ProgramOutcome
 	switch {
 	case outcome.Failure != nil:
@@ -102,11 +102,11 @@ func (p programProperty) verdict(faults []history.Span) checker.Verdict {
 }
 
 func thinEvidence(reason string) checker.Verdict {
-	return checker.Verdict{Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: reason}
+	return checker.Verdict{Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown, Reason: reason}
 }
 
 // untestedKinds returns the kinds of fault that the run must test, but that did not begin while the workload program ran.
-func (p programProperty) untestedKinds(faults []history.Span) []string {
+func (p programProperty) untestedKinds(faults []history.FaultInterval) []string {
 	untested := slices.Clone(p.test.Nemesis)
 	for _, fault := range faults {
 		if fault.Start >= time.Duration(p.test.ProgramOutcome.ExitedAt) {

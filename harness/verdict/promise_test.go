@@ -39,10 +39,10 @@ func objectOf(t *testing.T, r record.Result) checker.Verdict {
 
 func TestStaleReadsPromiseIsHonoured(t *testing.T) {
 	stale := staleReadScript(func(*script) {})
-	r, _ := judgeScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable}}, stale)
+	r, _ := checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable}}, stale)
 	require.Equal(t, checker.Invalid, objectOf(t, r).Status)
 
-	r, page := judgeScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, stale)
+	r, page := checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, stale)
 	object := objectOf(t, r)
 	require.Equal(t, checker.Valid, object.Status, object.Reason)
 	golden.Says(t, object.Summary)
@@ -50,7 +50,7 @@ func TestStaleReadsPromiseIsHonoured(t *testing.T) {
 	require.Equal(t, checker.Invalid, r.Consistency.Of(consistency.MonotonicReads).Status, "what it did beyond its promise is told")
 	require.Contains(t, page, consistency.MonotonicReads)
 
-	r, _ = judgeScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, staleReadScript(func(s *script) {
+	r, _ = checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, staleReadScript(func(s *script) {
 		s.do(0, history.Input{F: history.CAS, Key: "x", Expect: "1", Value: "3"}, history.Output{Swapped: true}, history.OK)
 	}))
 	require.Equal(t, checker.Invalid, objectOf(t, r).Status, "a change that rests on what was overwritten is more than a stale read")
@@ -61,7 +61,7 @@ func TestWriteIsLostOnlyIfNoReplicaHasIt(t *testing.T) {
 	for _, promise := range []record.Record{{Test: record.Test{StaleReads: true}}, {Test: record.Test{Promised: consistency.Eventual}}} {
 		promise.Recover = record.Duration(3 * time.Second)
 		lost := func(others ...history.Value) checker.Verdict {
-			r, _ := judgeScript(t, promise, func(s *script) {
+			r, _ := checkScript(t, promise, func(s *script) {
 				s.do(0, history.Input{F: history.Write, Key: "x", Value: "1"}, history.Output{}, history.OK)
 				s.kill(func() {})
 				s.now += 5 * time.Second
@@ -88,7 +88,7 @@ func TestWriteIsLostOnlyIfNoReplicaHasIt(t *testing.T) {
 }
 
 func TestDirtyReadsAreReported(t *testing.T) {
-	r, page := judgeScript(t, record.Record{}, func(s *script) {
+	r, page := checkScript(t, record.Record{}, func(s *script) {
 		s.do(0, history.Input{F: history.Write, Key: "x", Value: "4"}, history.Output{}, history.OK)
 		s.do(0, history.Input{F: history.Write, Key: "x", Value: "5"}, history.Output{}, history.Unknown)
 		for range 3 {
@@ -104,7 +104,7 @@ func TestDirtyReadsAreReported(t *testing.T) {
 }
 
 func TestPossibleDirtyReadsAreCounted(t *testing.T) {
-	r, _ := judgeScript(t, record.Record{}, func(s *script) {
+	r, _ := checkScript(t, record.Record{}, func(s *script) {
 		s.do(0, history.Input{F: history.Write, Key: "x", Value: "4"}, history.Output{}, history.OK)
 		s.do(0, history.Input{F: history.Write, Key: "x", Value: "5"}, history.Output{}, history.Unknown)
 		for _, found := range []history.Value{"5", "5", "4"} {

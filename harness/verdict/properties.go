@@ -150,7 +150,7 @@ type metadataProperty struct {
 
 func (p metadataProperty) Name() string { return p.name }
 
-func (p metadataProperty) Scan(iter.Seq2[string, []history.Op], []history.Span) checker.Verdict {
+func (p metadataProperty) Scan(iter.Seq2[string, []history.Op], []history.FaultInterval) checker.Verdict {
 	v := p.check()
 	v.Property = p.name
 	return v
@@ -158,7 +158,7 @@ func (p metadataProperty) Scan(iter.Seq2[string, []history.Op], []history.Span) 
 
 // unproved returns an Unknown verdict with the given reason.
 func unproved(format string, args ...any) checker.Verdict {
-	return checker.Verdict{Summary: checker.NothingProved, Reason: fmt.Sprintf(format, args...)}
+	return checker.Verdict{Summary: checker.SummaryUnknown, Reason: fmt.Sprintf(format, args...)}
 }
 
 func asProperty(s checker.Scanner) (checker.Property, error) { return checker.Scanned{Scanner: s}, nil }
@@ -188,15 +188,15 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 		case t.Ended.IsZero():
 			return unproved("the run was cut short, so only its beginning is recorded")
 		case t.Interrupted && len(t.Problems) == 1:
-			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.NothingProved, Reason: t.Problems[0]}
+			return checker.Verdict{Kind: checker.Interrupted, Summary: checker.SummaryUnknown, Reason: t.Problems[0]}
 		case len(t.Problems) > 0 && len(t.Problems) == len(t.DisksUnused):
 			return checker.Verdict{
-				Kind: checker.ThinEvidence, Summary: checker.NothingProved, Reason: summarizeProblems(t),
+				Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown, Reason: summarizeProblems(t),
 				Remedy: checker.DataOnDisk,
 			}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
-				Kind: record.RunHadProblems, Summary: checker.NothingProved, Reason: t.Recovery.WithRestart(summarizeProblems(t)),
+				Kind: record.RunHadProblems, Summary: checker.SummaryUnknown, Reason: t.Recovery.WithRestart(summarizeProblems(t)),
 			}
 		default:
 			return checker.Verdict{Status: checker.Valid}

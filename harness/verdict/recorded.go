@@ -75,19 +75,19 @@ func splitLongPolls(t record.Record, seen []polling.Observation) (split []pollin
 
 	for len(seen) > 0 {
 		size := 1
-		for size < len(seen) && seen[size].Asked == seen[0].Asked {
+		for size < len(seen) && seen[size].SentAt == seen[0].SentAt {
 			size++
 		}
 		poll := seen[:size]
 		split, seen = append(split, poll...), seen[size:]
 
-		i := slices.IndexFunc(poll, func(o polling.Observation) bool { return o.Silent })
+		i := slices.IndexFunc(poll, func(o polling.Observation) bool { return o.Unresponsive })
 		if i < 0 {
 			continue
 		}
 		o := poll[i]
-		waitedUntil := min(o.Told, o.Asked+t.PollTimeoutAfterHealing(o.Asked-time.Duration(t.Healed)))
-		for o.Asked += polling.Timeout; o.Asked < waitedUntil; o.Asked += polling.Timeout {
+		waitedUntil := min(o.ReceivedAt, o.SentAt+t.PollTimeoutAfterHealing(o.SentAt-time.Duration(t.Healed)))
+		for o.SentAt += polling.Timeout; o.SentAt < waitedUntil; o.SentAt += polling.Timeout {
 			split = append(split, o)
 		}
 	}

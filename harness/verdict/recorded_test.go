@@ -63,13 +63,13 @@ func TestWaitingForASilentNodeIsNoStall(t *testing.T) {
 	}
 	longestGap := func(asked, took time.Duration, isSilent bool) (gap time.Duration) {
 		polls := splitLongPolls(test, []polling.Observation{
-			{Asked: asked, Told: asked + took, Silent: isSilent},
-			{Asked: asked, Told: asked + took},
-			{Asked: asked + took},
+			{SentAt: asked, ReceivedAt: asked + took, Unresponsive: isSilent},
+			{SentAt: asked, ReceivedAt: asked + took},
+			{SentAt: asked + took},
 		})
 		for i := 1; i < len(polls); i++ {
-			require.GreaterOrEqual(t, polls[i].Asked, polls[i-1].Asked)
-			gap = max(gap, polls[i].Asked-polls[i-1].Asked)
+			require.GreaterOrEqual(t, polls[i].SentAt, polls[i-1].SentAt)
+			gap = max(gap, polls[i].SentAt-polls[i-1].SentAt)
 		}
 		return gap
 	}

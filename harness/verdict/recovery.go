@@ -72,7 +72,7 @@ func gapsOf(t record.Record) recovery.Gaps {
 	if t.FileSizes == nil && t.Traits().SimulatesPrograms() {
 		for i, g := range gaps {
 			isAboutAll := len(g.Nodes) == 0 || len(g.Nodes) >= len(t.SurvivingClientNodes())
-			gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Silent
+			gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Unresponsive
 		}
 	}
 	return gaps
@@ -94,7 +94,7 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	}
 	notes := r.Test.Symptoms // the other problems may be Senkei's own, and are shown as warnings
 	silent := map[history.NodeID]time.Duration{}
-	for n, since := range r.Test.Silent {
+	for n, since := range r.Test.Unresponsive {
 		silent[n] = time.Duration(since)
 	}
 	if exited := summarizeExits(r.Test); exited != "" {
@@ -104,7 +104,7 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	}
 	return asProperty(expect.Served{
 		Healed: time.Duration(r.Test.Healed), Within: r.Test.RecoveryTime(),
-		Exited: r.Test.Exited, Silent: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.Failure{Demand: blame.AnyOperation}),
+		Exited: r.Test.Exited, Unresponsive: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.Failure{Demand: blame.AnyOperation}),
 		Lasting: lastingKinds(r.Test),
 	})
 }

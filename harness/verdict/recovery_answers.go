@@ -34,9 +34,9 @@ const probeAnswersProperty = "answers after the faults"
 const probeBatchOpsMax = 100_000
 
 // checkProbeAnswers returns a verdict if the probe's answers contradict the history h, or were not all checked. It also sets
-// j.wrongAnswers. The store must have kept its promise in h itself.
-func (j *runJudge) checkProbeAnswers(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
-	probe, err := j.readProbe()
+// rc.wrongAnswers. The store must have kept its promise in h itself.
+func (rc *runChecker) checkProbeAnswers(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
+	probe, err := rc.readProbe()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -45,40 +45,40 @@ func (j *runJudge) checkProbeAnswers(ctx context.Context, h *parallel.History, l
 	}
 
 	var undecided []checker.Verdict
-	for extended, err := range j.extendWithProbe(h, probe) {
+	for extended, err := range rc.extendWithProbe(h, probe) {
 		if err != nil {
 			return unprovedAnswers(err.Error())
 		}
 
 		held := parallel.Hold(extended)
 		var violations []checker.Verdict
-		for _, v := range j.checkExtended(ctx, held, lim) {
+		for _, v := range rc.checkExtended(ctx, held, lim) {
 			if v.Status == checker.Invalid {
 				violations = append(violations, v)
 			}
 			if v.Status == checker.Unknown && undecided == nil {
-				undecided = unprovedAnswers(fmt.Sprintf("the answers in %s were not shown to be right: %s", j.probeName(), v.Reason))
+				undecided = unprovedAnswers(fmt.Sprintf("the answers in %s were not shown to be right: %s", rc.probeName(), v.Reason))
 				undecided[0].Remedy = v.Remedy
 			}
 		}
 		if len(violations) > 0 {
-			return j.reportWrongAnswers(violations, held)
+			return rc.reportWrongAnswers(violations, held)
 		}
 	}
 	return undecided
 }
 
-func (j *runJudge) probeName() string { return filepath.Base(j.dir.Files().Probe()) }
+func (rc *runChecker) probeName() string { return filepath.Base(rc.dir.Files().Probe()) }
 
-// reportWrongAnswers returns the verdict on the violations of an extended history, and sets j.wrongAnswers.
-func (j *runJudge) reportWrongAnswers(violations []checker.Verdict, held *parallel.History) []checker.Verdict {
-	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, j.probeName())
-	if !isBuiltIn(j.workload) {
+// reportWrongAnswers returns the verdict on the violations of an extended history, and sets rc.wrongAnswers.
+func (rc *runChecker) reportWrongAnswers(violations []checker.Verdict, held *parallel.History) []checker.Verdict {
+	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, rc.probeName())
+	if !isBuiltIn(rc.workload) {
 		return unprovedAnswers(reason + " " + blame.OwnWorkload + ".")
 	}
 
 	// The verdict has no evidence, because the report can picture only operations of the history.
-	j.wrongAnswers = record.WrongAnswers{Verdicts: violations, Extended: held}
+	rc.wrongAnswers = record.WrongAnswers{Verdicts: violations, Extended: held}
 	return []checker.Verdict{{
 		Property: probeAnswersProperty, Status: checker.Invalid, Kind: recovery.WrongAnswer,
 		Summary: "the store gave a wrong answer after the final reads", Reason: reason,
@@ -86,13 +86,13 @@ func (j *runJudge) reportWrongAnswers(violations []checker.Verdict, held *parall
 }
 
 func unprovedAnswers(reason string) []checker.Verdict {
-	return []checker.Verdict{{Property: probeAnswersProperty, Summary: checker.NothingProved, Reason: reason}}
+	return []checker.Verdict{{Property: probeAnswersProperty, Summary: checker.SummaryUnknown, Reason: reason}}
 }
 
 // probeLookup returns a function that finds the probe's operations on a key.
-func (j *runJudge) probeLookup() func(key string) []history.Op {
+func (rc *runChecker) probeLookup() func(key string) []history.Op {
 	byKey := sync.OnceValue(func() map[string][]history.Op {
-		probe, _ := j.readProbe() // without it, the final reads have the last word
+		probe, _ := rc.readProbe() // without it, the final reads have the last word
 		return maps.Collect(probe.ByKey())
 	})
 	return func(key string) []history.Op { return byKey()[key] }
@@ -100,9 +100,9 @@ func (j *runJudge) probeLookup() func(key string) []history.Op {
 
 // extendWithProbe yields the operations of the probe, after those of h on the same keys. Each of the probe's keys is in
 // exactly one of the histories.
-func (j *runJudge) extendWithProbe(h *parallel.History, probe history.History) iter.Seq2[history.History, error] {
+func (rc *runChecker) extendWithProbe(h *parallel.History, probe history.History) iter.Seq2[history.History, error] {
 	// A weak model relates the keys to each other, so it needs them together.
-	isBatched := !h.InMemory() && !j.test.Guarantees().IsWeak()
+	isBatched := !h.InMemory() && !rc.test.Guarantees().IsWeak()
 
 	return func(yield func(history.History, error) bool) {
 		var earlier, later []history.Op
@@ -116,23 +116,23 @@ func (j *runJudge) extendWithProbe(h *parallel.History, probe history.History) i
 
 			earlier, later = append(earlier, ofKey...), append(later, ops...)
 			if isBatched && len(earlier) >= probeBatchOpsMax {
-				if !yield(j.joinOps(h, earlier, later), nil) {
+				if !yield(rc.joinOps(h, earlier, later), nil) {
 					return
 				}
 				earlier, later = nil, nil
 			}
 		}
 		if len(later) > 0 {
-			yield(j.joinOps(h, earlier, later), nil)
+			yield(rc.joinOps(h, earlier, later), nil)
 		}
 	}
 }
 
 // joinOps returns a history in which the later operations, which are the probe's, follow the earlier ones of h.
-func (j *runJudge) joinOps(h *parallel.History, earlier, later []history.Op) history.History {
+func (rc *runChecker) joinOps(h *parallel.History, earlier, later []history.Op) history.History {
 	// The probe's file counts its events from 0 again.
 	offset := positionAfter(earlier, h.Faults)
-	nameClient := history.NameClients(j.test.Clients, len(j.test.ClientNodes()))
+	nameClient := history.NameClients(rc.test.Clients, len(rc.test.ClientNodes()))
 	for i := range later {
 		op := &later[i]
 		op.Invoke += offset
@@ -151,7 +151,7 @@ func (j *runJudge) joinOps(h *parallel.History, earlier, later []history.Op) his
 }
 
 // positionAfter returns a position that follows every event of the operations and faults.
-func positionAfter(ops []history.Op, faults []history.Span) (next int) {
+func positionAfter(ops []history.Op, faults []history.FaultInterval) (next int) {
 	note := func(positions ...int) {
 		for _, position := range positions {
 			if position != history.Never {
@@ -170,19 +170,19 @@ func positionAfter(ops []history.Op, faults []history.Span) (next int) {
 
 // checkExtended applies those checks of the run that need no final reads to the extended history. It returns no verdict that
 // is unknown only for a lack of evidence, since the history has given that.
-func (j *runJudge) checkExtended(ctx context.Context, extended *parallel.History, lim checker.Limits) (all []checker.Verdict) {
-	p := j.workload.Property
-	promised := promiseChecker(j.test, extended, p)
+func (rc *runChecker) checkExtended(ctx context.Context, extended *parallel.History, lim checker.Limits) (all []checker.Verdict) {
+	p := rc.workload.Property
+	promised := promiseChecker(rc.test, extended, p)
 	lim.Orders = false
 
 	switch {
 	case !promised.IsWeak() || promise.IsTransactional(p):
 		_, allowed := promised.CheckProperty(ctx, p, lim)
 		all = append(all, allowed)
-	case convergenceProperty(j.test, p) == nil:
-		all = append(all, j.checkWeakModel(ctx, extended, lim))
+	case convergenceProperty(rc.test, p) == nil:
+		all = append(all, rc.checkWeakModel(ctx, extended, lim))
 	}
-	all = slices.DeleteFunc(all, func(v checker.Verdict) bool { return v.Kind == checker.ThinEvidence })
+	all = slices.DeleteFunc(all, func(v checker.Verdict) bool { return v.Kind == checker.InsufficientCoverage })
 
 	// The other checks also ask for evidence, such as final reads or a watch. They count if they fail, or do not finish.
 	add := func(v checker.Verdict) {
@@ -193,33 +193,33 @@ func (j *runJudge) checkExtended(ctx context.Context, extended *parallel.History
 
 	// Of what the weak models forbid, convergence covers the answers that are wrong at any time. The session guarantees
 	// need it too, because they say nothing about a value that nobody wrote.
-	settleTime := j.test.RecoveryTime()
-	if len(j.test.Recovery.Gaps) > 0 { // the probe may have waited for a stale node, and the gap's verdict weighs that
+	settleTime := rc.test.RecoveryTime()
+	if len(rc.test.Recovery.Gaps) > 0 { // the probe may have waited for a stale node, and the gap's verdict weighs that
 		settleTime = math.MaxInt64 / 2
 	}
 	converges := promise.Promise{Model: consistency.Eventual}.Convergence(p, settleTime)
 	isWeak := promised.IsWeak() || p == consistency.Sessions()
-	if isWeak && converges != nil && len(j.test.Outages) == 0 {
+	if isWeak && converges != nil && len(rc.test.Outages) == 0 {
 		add(promised.CheckConvergence(ctx, converges, lim))
 	}
 
-	if origins := originsProperty(j.test, j.workload); origins != nil {
+	if origins := originsProperty(rc.test, rc.workload); origins != nil {
 		add(extended.Check(ctx, origins, lim))
 	}
-	if log, _ := changeLog(newRecorded(j.dir, j.test, j.workload)); log != nil { // it reads no file, and cannot fail
+	if log, _ := changeLog(newRecorded(rc.dir, rc.test, rc.workload)); log != nil { // it reads no file, and cannot fail
 		add(extended.Check(ctx, log, lim))
 	}
 	return all
 }
 
 // checkWeakModel checks the extended history against the weak model that the store promises.
-func (j *runJudge) checkWeakModel(ctx context.Context, extended *parallel.History, lim checker.Limits) checker.Verdict {
-	p, sessions := j.workload.Property, parallel.Hold(withOneNodePerSession(extended.History))
-	promised := promiseChecker(j.test, sessions, p)
+func (rc *runChecker) checkWeakModel(ctx context.Context, extended *parallel.History, lim checker.Limits) checker.Verdict {
+	p, sessions := rc.workload.Property, parallel.Hold(withOneNodePerSession(extended.History))
+	promised := promiseChecker(rc.test, sessions, p)
 	strict, _ := promised.CheckProperty(ctx, p, lim)
 
-	var weaker *consistency.Judgement
-	if len(j.test.Outages) == 0 {
+	var weaker *consistency.Result
+	if len(rc.test.Outages) == 0 {
 		input := pipeline.Input{Ops: sessions}
 		weaker, _ = input.WeakerModels(ctx, p, strict, lim) // it reads no file, and cannot fail
 	}

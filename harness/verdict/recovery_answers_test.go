@@ -19,7 +19,7 @@ import (
 
 // probedRun returns a judge for a run that wrote 1 to two keys and read them, and its history. The probe then read 1 from
 // the first key, and lastAnswer from the second.
-func probedRun(t *testing.T, lastAnswer history.Value) (*runJudge, history.History) {
+func probedRun(t *testing.T, lastAnswer history.Value) (*runChecker, history.History) {
 	dir := record.Dir(t.TempDir())
 	one := history.Int(1)
 	s := &script{t: t, node: "n1"}

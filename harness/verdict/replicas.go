@@ -52,7 +52,7 @@ type replicaProperty struct {
 
 func (replicaProperty) Name() string { return "replicas" }
 
-func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v := p.comparison.Verdict(faults, p.doubt(faults))
 	if v.Kind == replicas.Stuck && p.faultMayLast() {
 		v = p.comparison.Verdict(faults, replicas.Doubt{Why: "the effect of a fault may have lasted"})
@@ -76,7 +76,7 @@ func (p replicaProperty) faultMayLast() bool {
 }
 
 // doubt returns the earliest reason why correct replicas may differ.
-func (p replicaProperty) doubt(faults []history.Span) replicas.Doubt {
+func (p replicaProperty) doubt(faults []history.FaultInterval) replicas.Doubt {
 	if p.test.Ended.IsZero() {
 		return replicas.Doubt{Why: "the run was cut short before it recorded its faults"}
 	}

@@ -38,7 +38,7 @@ func TestFaultsThatExcuseReplicas(t *testing.T) {
 		{nemesis.Restart{Targets: n3, Version: cluster.New}, checker.Unknown, checker.Unknown},
 	} {
 		p := replicaProperty{test: record.Record{Outcome: record.Outcome{Ended: time.Now(), Healed: 1}}, applied: nemesis.Schedule{{Fault: row.fault}}}
-		faults := []history.Span{{Kind: row.fault.Kind(), Start: time.Second}}
+		faults := []history.FaultInterval{{Kind: row.fault.Kind(), Start: time.Second}}
 		p.comparison = diverged
 		require.Equal(t, row.diverged, p.Scan(nil, faults).Status, "%+v", row.fault)
 		p.comparison = stuck

@@ -21,7 +21,7 @@ import (
 // describeRestarts tells a report when nodes were down, and when they answered again.
 func describeRestarts(t record.Record, content *report.Report, polls []polling.Observation) {
 	for _, o := range answeredPolls(polls) {
-		content.AnsweredPolls = append(content.AnsweredPolls, report.NodePeriod{Node: o.Node, From: o.Asked, To: o.Told})
+		content.AnsweredPolls = append(content.AnsweredPolls, report.NodePeriod{Node: o.Node, From: o.SentAt, To: o.ReceivedAt})
 	}
 	for _, d := range t.Recovery.Downtimes {
 		content.Downtimes = append(content.Downtimes, report.NodePeriod(d))
@@ -64,8 +64,8 @@ func (r Recorded) exits(applied nemesis.Schedule, polls []polling.Observation) (
 // lastAnswer returns the start of the last poll before the given time that node n answered, or 0.
 func lastAnswer(polls []polling.Observation, n history.NodeID, before time.Duration) time.Duration {
 	for _, o := range slices.Backward(polls) {
-		if o.Node == n && !o.Silent && o.Asked < before {
-			return o.Asked
+		if o.Node == n && !o.Unresponsive && o.SentAt < before {
+			return o.SentAt
 		}
 	}
 	return 0
@@ -75,7 +75,7 @@ func lastAnswer(polls []polling.Observation, n history.NodeID, before time.Durat
 // It covers the startups that may be too brief for the runner's inspector, which records the others.
 func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Observation) (all []expect.Downtime) {
 	since := func(at time.Duration) int {
-		return sort.Search(len(polls), func(i int) bool { return polls[i].Asked >= at })
+		return sort.Search(len(polls), func(i int) bool { return polls[i].SentAt >= at })
 	}
 
 	for _, step := range applied {
@@ -99,8 +99,8 @@ func endOfSilence(polls []polling.Observation, n history.NodeID) (_ time.Duratio
 		if o.Node != n {
 			continue
 		}
-		if !o.Silent {
-			return o.Told, wasSilent
+		if !o.Unresponsive {
+			return o.ReceivedAt, wasSilent
 		}
 		wasSilent = true
 	}

@@ -29,20 +29,20 @@ import (
 //
 // The verdict is saved first, because the pages are large and may not fit on the disk. If the budget runs out
 // before the report is made, the verdict stands, and gets a note.
-func (j *runJudge) writeFiles(ctx context.Context, h *parallel.History, r *record.Result, lim checker.Limits) error {
-	d := j.dir
+func (rc *runChecker) writeFiles(ctx context.Context, h *parallel.History, r *record.Result, lim checker.Limits) error {
+	d := rc.dir
 	if err := rundir.WriteJSON(d.Files().Result(), r); err != nil {
 		return err
 	}
 	writeBugReport(ctx, d, *r)
-	if err := j.writeDisputed(h, r.Porcupine); err != nil {
+	if err := rc.writeDisputed(h, r.Porcupine); err != nil {
 		return err
 	}
-	if err := j.writePorcupinePicture(ctx, h, *r, lim); err != nil {
+	if err := rc.writePorcupinePicture(ctx, h, *r, lim); err != nil {
 		return err
 	}
 	shown := *r // an abandoned rendering must not share r
-	err := writePage(ctx, d.Report(), func(w io.Writer) error { return j.drawReport(w, h, shown) })
+	err := writePage(ctx, d.Report(), func(w io.Writer) error { return rc.drawReport(w, h, shown) })
 	switch {
 	case errors.Is(err, pipeline.ErrUnreported):
 		r.Notes = append(slices.Clip(r.Notes), textfmt.Sentence(err.Error()))
@@ -84,17 +84,17 @@ func writePage(ctx context.Context, path string, draw func(io.Writer) error) err
 	return output.WriteFile(path, output.Bytes(page))
 }
 
-func (j *runJudge) drawReport(w io.Writer, h *parallel.History, r record.Result) error {
+func (rc *runChecker) drawReport(w io.Writer, h *parallel.History, r record.Result) error {
 	h.SampleAround(checker.CoreOf(r.Checks.Evidence))
-	content := buildReport(j.dir, j.test, h, r)
-	content.Figures, content.FuncNames = r.Figures, j.FuncNames
-	observed, err := j.dir.Files().ReadObservations()
+	content := buildReport(rc.dir, rc.test, h, r)
+	content.Figures, content.FuncNames = r.Figures, rc.FuncNames
+	observed, err := rc.dir.Files().ReadObservations()
 	if err != nil {
 		return err
 	}
 	content.Leaderships = leadershipPeriods(observed)
-	describeRestarts(j.test, &content, observed)
-	content.Trace, err = j.dir.Files().ReadTrace()
+	describeRestarts(rc.test, &content, observed)
+	content.Trace, err = rc.dir.Files().ReadTrace()
 	if err != nil {
 		return err
 	}

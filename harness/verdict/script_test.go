@@ -56,8 +56,8 @@ func requireInReport(t *testing.T, page string, v checker.Verdict) {
 	}
 }
 
-// judgeScript judges the run that a script records, and returns its report too. The default workload is register.
-func judgeScript(t *testing.T, test record.Record, play func(s *script)) (r record.Result, page string) {
+// checkScript judges the run that a script records, and returns its report too. The default workload is register.
+func checkScript(t *testing.T, test record.Record, play func(s *script)) (r record.Result, page string) {
 	dir, err := record.NewDir(t.TempDir(), "script", time.Now())
 	require.NoError(t, err)
 	test.Name, test.Workload, test.Nodes, test.Clients, test.Keys, test.OpsPerKey = "script", cmp.Or(test.Workload, "register"), []history.NodeID{"n1", "n2"}, 2, 1, 9

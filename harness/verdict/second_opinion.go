@@ -64,11 +64,11 @@ const secondOpinionProperty = "agreement with Porcupine"
 // workload's property, with the anomalies tolerated that the store permits. Porcupine tolerates the same ones.
 //
 // askPorcupine returns nil if there is nothing to ask.
-func (j *runJudge) askPorcupine(
+func (rc *runChecker) askPorcupine(
 	ctx context.Context, promised promise.Checker, own checker.Verdict, lim checker.Limits,
 ) *record.SecondOpinion {
-	p, isKeyed := j.workload.Property.(checker.Keyed)
-	if !isKeyed || !secondopinion.Applies(p) || j.VerdictOnly {
+	p, isKeyed := rc.workload.Property.(checker.Keyed)
+	if !isKeyed || !secondopinion.Applies(p) || rc.VerdictOnly {
 		return nil
 	}
 	if promised.IsWeak() && own.Status != checker.Valid {
@@ -77,7 +77,7 @@ func (j *runJudge) askPorcupine(
 
 	asked := []checker.Status{checker.Invalid, checker.Valid} // violations first, in case the time runs out
 	limit := max(porcupineTimeMin, promised.Duration/100*porcupineRunPercent)
-	if j.ConfirmViolationsOnly {
+	if rc.ConfirmViolationsOnly {
 		asked, limit = asked[:1], porcupineTimeMin
 	}
 
@@ -90,7 +90,7 @@ func (j *runJudge) askPorcupine(
 	// The history files a lasting watch under the prefix of the keys that it watches, which is no key itself.
 	lookup := promised.Lookup()
 	isOnlyWatched := func(key string) bool {
-		if !slices.Contains(j.workload.Functions, history.Follow) {
+		if !slices.Contains(rc.workload.Functions, history.Follow) {
 			return false
 		}
 		ops, err := lookup(key)
@@ -171,7 +171,7 @@ func confirmsKey(o *record.SecondOpinion, key string) bool {
 // settleDisputes returns the verdict own with every disputed key unknown, and a further verdict that explains the
 // dispute. One of the checkers is wrong, and nothing says which. The other keys keep their verdicts, so a violation
 // that nobody disputes still makes the run invalid.
-func (j *runJudge) settleDisputes(own checker.Verdict, disputed []string) (revised, dispute checker.Verdict) {
+func (rc *runChecker) settleDisputes(own checker.Verdict, disputed []string) (revised, dispute checker.Verdict) {
 	var reason string
 	parts := slices.Clone(own.Parts)
 	for i, part := range parts {
@@ -185,7 +185,7 @@ func (j *runJudge) settleDisputes(own checker.Verdict, disputed []string) (revis
 		}
 		text := fmt.Sprintf("%s accepts the history of key %s, but %s rejects it. That is a bug in one of them: "+
 			"please report it with %s, which holds the operations.",
-			accepts, checker.ListKeys([]string{part.Key}), rejects, j.dir.Files().Disputed())
+			accepts, checker.ListKeys([]string{part.Key}), rejects, rc.dir.Files().Disputed())
 		parts[i] = parallel.Undecided(part.Property, part.Key, text)
 		parts[i].Kind = record.CheckersDisagree
 		reason = cmp.Or(reason, text)
@@ -197,13 +197,13 @@ func (j *runJudge) settleDisputes(own checker.Verdict, disputed []string) (revis
 }
 
 // summarize sets o.Summary for a run with the given status.
-func (j *runJudge) summarize(o *record.SecondOpinion, run checker.Status) {
-	noun, total := "key", o.Keys+len(keysWithStatus(j.byKey, checker.Unknown))
-	if j.ConfirmViolationsOnly {
+func (rc *runChecker) summarize(o *record.SecondOpinion, run checker.Status) {
+	noun, total := "key", o.Keys+len(keysWithStatus(rc.byKey, checker.Unknown))
+	if rc.ConfirmViolationsOnly {
 		noun, total = "broken key", o.Keys
 	}
 
-	algorithm := j.Limits.Algorithm
+	algorithm := rc.Limits.Algorithm
 	both := "Porcupine and Senkei's checker"
 	if algorithm != checker.AllAlgorithms {
 		both += fmt.Sprintf(" (%s)", algorithm)
@@ -258,8 +258,8 @@ func countKeys(n, of int, noun string) string {
 
 // writeDisputed writes the operations of the disputed keys as a history file. If there are none, it removes the file
 // of an earlier verdict.
-func (j *runJudge) writeDisputed(h *parallel.History, o *record.SecondOpinion) error {
-	path := j.dir.Files().Disputed()
+func (rc *runChecker) writeDisputed(h *parallel.History, o *record.SecondOpinion) error {
+	path := rc.dir.Files().Disputed()
 	if o == nil || len(o.Disputed) == 0 {
 		_ = os.Remove(path) // there is rarely one
 		return nil

@@ -76,8 +76,8 @@ func runOf(t *testing.T, test record.Record, ops []history.Op) record.Dir {
 	return dir
 }
 
-// judgeRegisters judges a run by p alone, so that no other check of a run can keep it from being valid.
-func judgeRegisters(t *testing.T, dir record.Dir, p checker.Property, o verdict.Options) record.Result {
+// checkRegisters judges a run by p alone, so that no other check of a run can keep it from being valid.
+func checkRegisters(t *testing.T, dir record.Dir, p checker.Property, o verdict.Options) record.Result {
 	w := workloads.Register()
 	w.Property = p
 	r, err := verdict.Judge(t.Context(), dir, w, o)
@@ -87,7 +87,7 @@ func judgeRegisters(t *testing.T, dir record.Dir, p checker.Property, o verdict.
 
 func TestBothCheckersRejectTheDemo(t *testing.T) {
 	dir := demoRun(t)
-	r := judgeRegisters(t, dir, specs.Register.Property, verdict.Options{})
+	r := checkRegisters(t, dir, specs.Register.Property, verdict.Options{})
 
 	const summary = "Porcupine and Senkei's checker both reject the history, and agree on all 3 keys"
 	require.Equal(t, checker.Invalid, r.Checks.Status)
@@ -109,7 +109,7 @@ func TestTheDemoIsNotValidIfEitherCheckerPassesEverything(t *testing.T) {
 		"Porcupine accepts the history of key k15, but Senkei's checker rejects it": fixedPorcupine{specs.Register.Property, engine.Legal},
 	} {
 		dir := demoRun(t)
-		r := judgeRegisters(t, dir, p, verdict.Options{})
+		r := checkRegisters(t, dir, p, verdict.Options{})
 		require.Equal(t, checker.Unknown, r.Checks.Status, reason)
 		require.Contains(t, r.Reason, reason)
 		require.Equal(t, []string{"k15"}, r.Porcupine.Disputed)
@@ -123,13 +123,13 @@ func TestTheDemoIsNotValidIfEitherCheckerPassesEverything(t *testing.T) {
 		require.Len(t, kept.Ops, 2)
 		require.Equal(t, checker.Invalid, specs.Register.Property.Check(t.Context(), kept, checker.Limits{}).Status)
 
-		judgeRegisters(t, dir, specs.Register.Property, verdict.Options{})
+		checkRegisters(t, dir, specs.Register.Property, verdict.Options{})
 		require.NoFileExists(t, path, "the dispute is over")
 	}
 }
 
 func TestAnUndisputedViolationOutweighsADispute(t *testing.T) {
-	r := judgeRegisters(t, demoRun(t), fixedPorcupine{specs.Register.Property, engine.Illegal}, verdict.Options{})
+	r := checkRegisters(t, demoRun(t), fixedPorcupine{specs.Register.Property, engine.Illegal}, verdict.Options{})
 
 	require.Equal(t, checker.Invalid, r.Checks.Status)
 	require.Equal(t, []string{"k15"}, r.BrokenKeys)
@@ -141,12 +141,12 @@ func TestAnUndisputedViolationOutweighsADispute(t *testing.T) {
 func TestASearchAsksPorcupineOnlyAboutViolations(t *testing.T) {
 	o := verdict.Options{ConfirmViolationsOnly: true}
 
-	r := judgeRegisters(t, demoRun(t), specs.Register.Property, o)
+	r := checkRegisters(t, demoRun(t), specs.Register.Property, o)
 	require.Equal(t, &record.SecondOpinion{
 		Summary: "Porcupine and Senkei's checker reject the only broken key", Keys: 1, Rejected: 1,
 	}, r.Porcupine)
 
-	require.Nil(t, judgeRegisters(t, demoRun(t), passingChecker{specs.Register.Property}, o).Porcupine)
+	require.Nil(t, checkRegisters(t, demoRun(t), passingChecker{specs.Register.Property}, o).Porcupine)
 }
 
 // Porcupine tries the writes in the order of their invocations, and the read needs the first of them last.
@@ -188,7 +188,7 @@ func (hardKeyPorcupine) AskPorcupine(ctx context.Context, key string, _ history.
 }
 
 func TestOneHardKeyDoesNotCostPorcupineTheOthers(t *testing.T) {
-	r := judgeRegisters(t, demoRun(t), hardKeyPorcupine{fixedPorcupine{Keyed: specs.Register.Property}}, verdict.Options{})
+	r := checkRegisters(t, demoRun(t), hardKeyPorcupine{fixedPorcupine{Keyed: specs.Register.Property}}, verdict.Options{})
 
 	require.Equal(t, checker.Invalid, r.Checks.Status)
 	require.Equal(t, []string{"k15"}, r.Porcupine.Unfinished)
@@ -202,12 +202,12 @@ func TestPorcupineToleratesWhatTheStorePermits(t *testing.T) {
 		read = 1           |--|
 		read = 2                |--|`
 
-	r := judgeRegisters(t, runOf(t, record.Record{Test: record.Test{StaleReads: true}}, checkertest.Draw(staleRead)),
+	r := checkRegisters(t, runOf(t, record.Record{Test: record.Test{StaleReads: true}}, checkertest.Draw(staleRead)),
 		specs.Register.Property, verdict.Options{})
 	require.Equal(t, checker.Valid, r.Checks.Status, r.Reason)
 	require.Equal(t, "Porcupine and Senkei's checker agree on the only key", r.Porcupine.Summary)
 
-	r = judgeRegisters(t, runOf(t, record.Record{Test: record.Test{Promised: "sequential"}}, checkertest.Draw(staleRead)),
+	r = checkRegisters(t, runOf(t, record.Record{Test: record.Test{Promised: "sequential"}}, checkertest.Draw(staleRead)),
 		specs.Register.Property, verdict.Options{})
 	require.Equal(t, checker.Unknown, r.Checks.Status, r.Reason)
 	require.Contains(t, r.Reason, "which this run did not test", "no process reads its own write")

@@ -29,7 +29,7 @@ type rewordedScanner struct {
 	reword func(checker.Verdict) checker.Verdict
 }
 
-func (s rewordedScanner) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (s rewordedScanner) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	return s.reword(s.Scanner.Scan(keys, faults))
 }
 

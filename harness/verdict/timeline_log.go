@@ -27,7 +27,7 @@ const excerptLead = 500 * time.Millisecond
 const outageExcerpt = 5 * time.Second
 
 // excerptPeriod returns the time from the write or the last fault, whichever is earlier, to the failure.
-func excerptPeriod(f *facts.Facts, faults []history.Span, end time.Duration) (from, to time.Duration) {
+func excerptPeriod(f *facts.Facts, faults []history.FaultInterval, end time.Duration) (from, to time.Duration) {
 	onset := cmp.Or(f.Onset(), &facts.Window{From: end, To: end})
 	to = onset.To
 	if f.Outage != nil {
@@ -46,15 +46,15 @@ func excerptPeriod(f *facts.Facts, faults []history.Span, end time.Duration) (fr
 }
 
 // writeTimeline writes timeline.log, and puts an excerpt into f.
-func (j *runJudge) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *parallel.History) error {
+func (rc *runChecker) writeTimeline(ctx context.Context, f *facts.Facts, run facts.Run, h *parallel.History) error {
 	from, to := excerptPeriod(f, run.Faults, h.Duration)
 	line := timeline.New(from, to)
-	addFaults(line, run, lastingKinds(j.test))
+	addFaults(line, run, lastingKinds(rc.test))
 	addLeaders(line, run.Polls)
 	addOperations(ctx, line, f, h)
-	j.logs().Each(ctx, func(l nodelog.Line) { line.Add(l.At, timeline.Log, string(l.Source), l.Text) })
+	rc.logs().Each(ctx, func(l nodelog.Line) { line.Add(l.At, timeline.Log, string(l.Source), l.Text) })
 	f.Timeline = line.Excerpt(from, to)
-	if err := output.WriteFile(j.dir.Files().TimelineLog(), line.Write); err != nil {
+	if err := output.WriteFile(rc.dir.Files().TimelineLog(), line.Write); err != nil {
 		return err
 	}
 	return ctx.Err()
@@ -87,13 +87,13 @@ func addLeaders(line *timeline.Timeline, polls []facts.Poll) {
 	previous := map[history.NodeID]facts.Poll{}
 	for _, o := range polls {
 		switch before := previous[o.Node]; {
-		case before.Leads && !o.Leads:
-			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it no longer leads")
-		case !o.Leads || before.Leads && before.Term == o.Term:
+		case before.IsLeader && !o.IsLeader:
+			addEvent(line, o.ReceivedAt, timeline.Leader, o.Node, "reports that it no longer leads")
+		case !o.IsLeader || before.IsLeader && before.Term == o.Term:
 		case o.Term == 0:
-			addEvent(line, o.Told, timeline.Leader, o.Node, "reports that it leads")
+			addEvent(line, o.ReceivedAt, timeline.Leader, o.Node, "reports that it leads")
 		default:
-			addEvent(line, o.Told, timeline.Leader, o.Node, fmt.Sprintf("reports that it leads term %d", o.Term))
+			addEvent(line, o.ReceivedAt, timeline.Leader, o.Node, fmt.Sprintf("reports that it leads term %d", o.Term))
 		}
 		previous[o.Node] = o
 	}
@@ -103,7 +103,7 @@ func addLeaders(line *timeline.Timeline, polls []facts.Poll) {
 func addOperations(ctx context.Context, line *timeline.Timeline, f *facts.Facts, h *parallel.History) {
 	describe := func(op history.Op) string {
 		text := textfmt.Shorten(strings.TrimSpace(op.String()+" "+op.Err), 200)
-		return fmt.Sprintf("%s: %s, sent at %.6fs", op.Who(), text, op.Start.Seconds())
+		return fmt.Sprintf("%s: %s, sent at %.6fs", op.ClientName(), text, op.Start.Seconds())
 	}
 	isShown := map[int]bool{}
 	for _, o := range f.Operations {

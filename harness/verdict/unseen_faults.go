@@ -39,12 +39,12 @@ type unseenFaultFilter struct {
 	unseen []nemesis.UnseenFault
 }
 
-func (f unseenFaultFilter) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (f unseenFaultFilter) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	seen := nemesis.WithoutUnseen(faults, f.unseen)
 	for _, unseen := range f.unseen {
-		if !slices.ContainsFunc(seen, func(s history.Span) bool { return s.Kind == unseen.Kind }) {
+		if !slices.ContainsFunc(seen, func(s history.FaultInterval) bool { return s.Kind == unseen.Kind }) {
 			v := unproved("no %s fault was seen in force", unseen.Kind)
-			v.Property, v.Kind, v.Remedy = f.Name(), checker.ThinEvidence, checker.MoreSpacing
+			v.Property, v.Kind, v.Remedy = f.Name(), checker.InsufficientCoverage, checker.MoreSpacing
 			return v
 		}
 	}

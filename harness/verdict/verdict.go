@@ -50,10 +50,10 @@ type verdicts struct {
 }
 
 // check returns the verdict on the whole run, and that on the workload's property alone. It may set r.Consistency.
-func (j *runJudge) check(
+func (rc *runChecker) check(
 	ctx context.Context, r *pipeline.Result, lim checker.Limits,
 ) (run, strict checker.Verdict, err error) {
-	t, h := j.test, r.Ops
+	t, h := rc.test, r.Ops
 	r.MainPhase = time.Duration(t.Time)
 	r.DeletesAreApart = slices.Contains(t.With, history.Delete) && !t.Guarantees().IsWeak()
 	for i, fault := range h.Faults {
@@ -71,41 +71,41 @@ func (j *runJudge) check(
 		return checker.Merge("run", unknown), unknown, nil
 	}
 	if t.HasOnlyProgram() {
-		return checker.Merge("run", j.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
+		return checker.Merge("run", rc.checkProperties(ctx, h, lim)...), unproved("the run has no history"), nil
 	}
 
 	// Failed operations are to be expected while nodes start, so they are no sign of thin evidence.
 	h.Evidence.MayHardlyServe, h.Evidence.StartUp = t.Traits().InProcess, time.Duration(t.StartUp)
 	for _, d := range t.Recovery.Downtimes {
-		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: d.From, End: d.To})
+		h.Evidence.Restarts = append(h.Evidence.Restarts, history.FaultInterval{Start: d.From, End: d.To})
 	}
 	if rereads := t.Recovery.Rereads; rereads.To > 0 { // only the keys that had failed were asked for
-		h.Evidence.Restarts = append(h.Evidence.Restarts, history.Span{Start: rereads.From, End: rereads.To})
+		h.Evidence.Restarts = append(h.Evidence.Restarts, history.FaultInterval{Start: rereads.From, End: rereads.To})
 	}
 	if t.Surge() > 1 {
-		applied, _ := j.dir.Schedule(nemesis.Kinds()) // the run's own checks report an error
+		applied, _ := rc.dir.Schedule(nemesis.Kinds()) // the run's own checks report an error
 		h.Evidence.Bursts = surgeSpans(t, applied)
 	}
 
-	store := promiseChecker(t, h, j.workload.Property)
-	store.Later = j.probeLookup()
+	store := promiseChecker(t, h, rc.workload.Property)
+	store.Later = rc.probeLookup()
 	store.RefusesUpdates = t.Recovery.Writes != nil && !t.Recovery.Writes.Succeeded
-	checkPromise := j.checkLinearizable
+	checkPromise := rc.checkLinearizable
 	if mayLag := store.Lag != 0; mayLag {
-		checkPromise = j.checkWeak
+		checkPromise = rc.checkWeak
 	}
 	run, strict, err = checkPromise(ctx, r, store, lim)
 
-	run, isQuoted := j.excuseQuotedValues(run, h)
+	run, isQuoted := rc.excuseQuotedValues(run, h)
 	run, isDueToLists := excusePeerLists(t, run)
 	if isQuoted || isDueToLists {
-		j.result.BrokenKeys, j.result.Porcupine, r.Consistency = nil, nil, nil
+		rc.result.BrokenKeys, rc.result.Porcupine, r.Consistency = nil, nil, nil
 	}
 	return run, strict, err
 }
 
 // nodeFailures lists the kinds of violation that a node commits on its own. No excuse for a history covers them.
-var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Silent, record.ForbiddenLine}
+var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Unresponsive, record.ForbiddenLine}
 
 // replaceParts returns the verdict on a run in which an excuse takes the place of the parts that it covers.
 func replaceParts(run checker.Verdict, isCovered func(checker.Verdict) bool, excuse checker.Verdict) checker.Verdict {
@@ -115,11 +115,11 @@ func replaceParts(run checker.Verdict, isCovered func(checker.Verdict) bool, exc
 
 // surgeSpans returns the times in which the requests of Senkei's own bursts ended. A burst sends hundreds of them into
 // a fault, so their failure says nothing about how well the store serves.
-func surgeSpans(t record.Record, applied nemesis.Schedule) (spans []history.Span) {
+func surgeSpans(t record.Record, applied nemesis.Schedule) (spans []history.FaultInterval) {
 	for _, s := range applied {
 		if s.Load == nemesis.Burst || s.Load == nemesis.StrandedWrites {
 			lastTimeout := s.At + time.Second + time.Duration(t.OpTimeout) // a burst takes less than a second
-			spans = append(spans, history.Span{Start: s.At.Truncate(time.Second), End: lastTimeout})
+			spans = append(spans, history.FaultInterval{Start: s.At.Truncate(time.Second), End: lastTimeout})
 		}
 	}
 	return spans
@@ -129,34 +129,34 @@ func surgeSpans(t record.Record, applied nemesis.Schedule) (spans []history.Span
 //
 // In the main test, the property is linearizable.Of a register: for each key, it searches for an order of the operations
 // that a single copy could have produced, and that respects real time.
-func (j *runJudge) checkLinearizable(
+func (rc *runChecker) checkLinearizable(
 	ctx context.Context, r *pipeline.Result, store promise.Checker, lim checker.Limits,
 ) (run, strict checker.Verdict, err error) {
-	p := j.workload.Property
+	p := rc.workload.Property
 
 	var v verdicts
 	v.strict, v.promised = store.CheckProperty(ctx, p, lim)
-	j.byKey = v.promised
+	rc.byKey = v.promised
 	v.durability = store.CheckDurability(ctx, p, v.strict, lim)
-	v.others = j.checkProperties(ctx, r.Ops, lim)
-	j.addSecondOpinion(ctx, &v, store, lim)
+	v.others = rc.checkProperties(ctx, r.Ops, lim)
+	rc.addSecondOpinion(ctx, &v, store, lim)
 
 	// Here the weaker models only describe a violation.
-	err = j.checkWeakerModels(ctx, r, v.strict, lim)
+	err = rc.checkWeakerModels(ctx, r, v.strict, lim)
 
-	return j.merge(ctx, v, r.Ops, lim), v.strict, err
+	return rc.merge(ctx, v, r.Ops, lim), v.strict, err
 }
 
 // checkWeak is check for a store whose replicas may lag: it promises a weaker model or allows stale reads, or the
 // workload's property ignores real time.
-func (j *runJudge) checkWeak(
+func (rc *runChecker) checkWeak(
 	ctx context.Context, r *pipeline.Result, store promise.Checker, lim checker.Limits,
 ) (run, strict checker.Verdict, err error) {
-	t, p := j.test, j.workload.Property
+	t, p := rc.test, rc.workload.Property
 
 	var v verdicts
 	v.strict, v.promised = store.CheckProperty(ctx, p, lim)
-	j.byKey = v.promised
+	rc.byKey = v.promised
 	_, isKeyed := p.(checker.Keyed)
 	isLinearizable := isKeyed && v.strict.Status == checker.Valid
 
@@ -177,11 +177,11 @@ func (j *runJudge) checkWeak(
 		}
 	}
 
-	v.others = j.checkProperties(ctx, r.Ops, lim)
-	j.addSecondOpinion(ctx, &v, store, lim)
+	v.others = rc.checkProperties(ctx, r.Ops, lim)
+	rc.addSecondOpinion(ctx, &v, store, lim)
 
 	// If the store promises one of the weaker models, that one decides.
-	if err := j.checkWeakerModels(ctx, r, basis, lim); err != nil {
+	if err := rc.checkWeakerModels(ctx, r, basis, lim); err != nil {
 		return run, strict, err
 	}
 	if store.IsWeak() && !byConvergence && !promise.IsTransactional(p) {
@@ -190,51 +190,51 @@ func (j *runJudge) checkWeak(
 
 	// However weak the promise, no answer may hold a value that nobody wrote.
 	isUncovered := !isLinearizable || pipeline.HasWatches(p) && store.IsWeak() // p says nothing of watches and ranges
-	if origins := originsProperty(t, j.workload); origins != nil && isUncovered && v.promised.Status != checker.Invalid {
+	if origins := originsProperty(t, rc.workload); origins != nil && isUncovered && v.promised.Status != checker.Invalid {
 		v.others = append(v.others, r.Ops.Check(ctx, origins, lim))
 	}
 
-	return j.merge(ctx, v, r.Ops, lim), v.strict, nil
+	return rc.merge(ctx, v, r.Ops, lim), v.strict, nil
 }
 
 // addSecondOpinion asks Porcupine, and makes the keys unknown on which it disagrees with Senkei's checker. It must come
 // after the checks that the verdict needs, so that Porcupine cannot take their time.
-func (j *runJudge) addSecondOpinion(ctx context.Context, v *verdicts, store promise.Checker, lim checker.Limits) {
-	opinion := j.askPorcupine(ctx, store, j.byKey, lim)
+func (rc *runChecker) addSecondOpinion(ctx context.Context, v *verdicts, store promise.Checker, lim checker.Limits) {
+	opinion := rc.askPorcupine(ctx, store, rc.byKey, lim)
 	if opinion != nil && len(opinion.Disputed) > 0 {
 		var dispute checker.Verdict
-		j.byKey, dispute = j.settleDisputes(j.byKey, opinion.Disputed)
-		v.promised, v.others = j.byKey, append(v.others, dispute)
+		rc.byKey, dispute = rc.settleDisputes(rc.byKey, opinion.Disputed)
+		v.promised, v.others = rc.byKey, append(v.others, dispute)
 	}
-	j.result.Porcupine = opinion
+	rc.result.Porcupine = opinion
 }
 
 // checkWeakerModels sets r.Consistency to the models that the history still satisfies, if basis says that it is not
 // linearizable. It must come late, because it may use up half of the time that is left.
-func (j *runJudge) checkWeakerModels(
+func (rc *runChecker) checkWeakerModels(
 	ctx context.Context, r *pipeline.Result, basis checker.Verdict, lim checker.Limits,
 ) (err error) {
 	ctx, stop := parallel.WithTimeShare(ctx, 50) // the rest is for the probe's answers
 	defer stop()
 
 	// The store was allowed to lose its data in an outage, but the weaker models would count the loss as a violation.
-	isWanted := j.test.Guarantees().IsWeak() || !j.VerdictOnly
-	if isWanted && len(j.test.Outages) == 0 {
-		r.Consistency, err = r.WeakerModels(ctx, j.workload.Property, basis, lim)
+	isWanted := rc.test.Guarantees().IsWeak() || !rc.VerdictOnly
+	if isWanted && len(rc.test.Outages) == 0 {
+		r.Consistency, err = r.WeakerModels(ctx, rc.workload.Property, basis, lim)
 	}
 	return err
 }
 
 // merge returns the verdict on the whole run. It first checks the answers that the store gave after the final reads,
 // unless they would only show a violation again.
-func (j *runJudge) merge(ctx context.Context, v verdicts, h *parallel.History, lim checker.Limits) checker.Verdict {
-	j.result.BrokenKeys = checker.BrokenKeys(v.promised)
+func (rc *runChecker) merge(ctx context.Context, v verdicts, h *parallel.History, lim checker.Limits) checker.Verdict {
+	rc.result.BrokenKeys = checker.BrokenKeys(v.promised)
 	all := append([]checker.Verdict{v.durability, v.promised}, v.others...)
 
 	hasViolation := slices.ContainsFunc(all, func(v checker.Verdict) bool { return v.Status == checker.Invalid })
 	keptPromise := v.promised.Status == checker.Valid && !hasViolation
-	if keptPromise && !j.test.Ended.IsZero() {
-		all = append(all, j.checkProbeAnswers(ctx, h, lim)...)
+	if keptPromise && !rc.test.Ended.IsZero() {
+		all = append(all, rc.checkProbeAnswers(ctx, h, lim)...)
 	}
 	return checker.Merge("run", all...)
 }
@@ -244,7 +244,7 @@ func (j *runJudge) merge(ctx context.Context, v verdicts, h *parallel.History, l
 func infrastructureFailure(t record.Record) (unknown checker.Verdict, hasFailed bool) {
 	switch {
 	case t.Unsupported != "":
-		unknown = checker.Verdict{Property: "simulation", Summary: checker.NothingProved, Reason: t.Unsupported}
+		unknown = checker.Verdict{Property: "simulation", Summary: checker.SummaryUnknown, Reason: t.Unsupported}
 	case t.FullDisk != "":
 		unknown = unproved("this machine's disk was full: %s", t.FullDisk)
 		unknown.Property = "disk space"
@@ -261,32 +261,32 @@ func infrastructureFailure(t record.Record) (unknown checker.Verdict, hasFailed 
 var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
 
 // checkProperties returns the verdicts of the run's checks other than the workload's own property.
-func (j *runJudge) checkProperties(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
+func (rc *runChecker) checkProperties(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {
 	var all []checker.Verdict
-	for _, p := range j.properties {
-		if j.byKey.Status == checker.Invalid {
+	for _, p := range rc.properties {
+		if rc.byKey.Status == checker.Invalid {
 			p = withoutAnswerChecks(p)
 		}
 		v := h.Check(ctx, p, lim)
 		all = append(all, v)
 		if !slices.Contains(listsViolations, p.Name()) {
-			j.result.Expectations = append(j.result.Expectations, v.Parts...)
+			rc.result.Expectations = append(rc.result.Expectations, v.Parts...)
 		}
 	}
-	if wasStopped(j.test) {
+	if wasStopped(rc.test) {
 		isUndecided := func(v checker.Verdict) bool { return v.Status == checker.Unknown }
-		j.result.Expectations = slices.DeleteFunc(j.result.Expectations, isUndecided)
+		rc.result.Expectations = slices.DeleteFunc(rc.result.Expectations, isUndecided)
 	}
 
-	if !wasStopped(j.test) {
+	if !wasStopped(rc.test) {
 		all = withSharedTermFirst(all)
 	}
-	all = j.addAnswerCheck(all, h)
+	all = rc.addAnswerCheck(all, h)
 
-	if j.Checks == nil {
+	if rc.Checks == nil {
 		return all
 	}
-	more, done := parallel.Await(ctx, func() []checker.Verdict { return j.Checks(h.History) })
+	more, done := parallel.Await(ctx, func() []checker.Verdict { return rc.Checks(h.History) })
 	if !done {
 		return append(all, parallel.OutOfBudget(ctx, "further checks", ""))
 	}

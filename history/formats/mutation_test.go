@@ -166,11 +166,11 @@ func loadAndJudge(t *testing.T, path string, s *specimen, format string) (checke
 	case f.Transactions == nil:
 		return checkVerdict(t, f.History), f.Account
 	case f.Transactions.Timed:
-		return isolation.Judge(t.Context(), f.Transactions, isolation.StrictSerializable)[0].Status, f.Account
+		return isolation.CheckLevels(t.Context(), f.Transactions, isolation.StrictSerializable)[0].Status, f.Account
 	}
 	level, err := isolation.ParseLevel("strong-session-serializable")
 	require.NoError(t, err)
-	return isolation.Judge(t.Context(), f.Transactions, level)[0].Status, f.Account
+	return isolation.CheckLevels(t.Context(), f.Transactions, level)[0].Status, f.Account
 }
 
 // requireNotSilentlyValid applies the rule, with the format detected and with the format given.

@@ -109,7 +109,7 @@ func drawHistory(t *rapid.T, model string, values []history.Value) history.Histo
 	for at := range time.Duration(rapid.IntRange(4, 24).Draw(t, "events")) {
 		if i := rapid.IntRange(0, 2).Draw(t, "client"); busy[free[i]].F == "" {
 			in := history.Input{F: rapid.SampledFrom(modelFuncs[model]).Draw(t, "f"), Key: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "key")}
-			if in.F.Asks() {
+			if in.F.TakesArgument() {
 				in.Value = rapid.SampledFrom(values).Draw(t, "value")
 			}
 			if in.F == history.CAS {

@@ -30,10 +30,10 @@ type Event struct {
 type Builder struct {
 	// ZeroInitial declares that every key starts with the value 0.
 	ZeroInitial bool
-	// Told is the fraction of all events that have been added so far, from 0 to 1, or 0 if that is unknown. The
+	// FractionAdded is the fraction of all events that have been added so far, from 0 to 1, or 0 if that is unknown. The
 	// caller may update it between calls to Add. It is only a hint, which the Builder uses to estimate the final
 	// size of its slices.
-	Told float64
+	FractionAdded float64
 
 	h           History
 	writeFunc   history.Func // Write or Append; empty until known
@@ -172,7 +172,7 @@ func (b *Builder) finishTxn(c *client, e *Event) error {
 		b.h.Sessions = append(b.h.Sessions, c.name)
 	}
 	id := int32(len(b.h.Txns))
-	b.h.Txns = append(growToEstimate(b.h.Txns, b.Told), Txn{
+	b.h.Txns = append(growToEstimate(b.h.Txns, b.FractionAdded), Txn{
 		First: uint32(len(b.h.Ops)), Session: c.session, Began: c.began, Line: uint32(e.Line), Outcome: e.Outcome,
 	})
 	for i, op := range c.request {
@@ -188,7 +188,7 @@ func (b *Builder) finishTxn(c *client, e *Event) error {
 				return err
 			}
 		}
-		b.h.Ops = append(growToEstimate(b.h.Ops, b.Told), op)
+		b.h.Ops = append(growToEstimate(b.h.Ops, b.FractionAdded), op)
 	}
 	c.open = false
 	if e.Outcome == Unknown || c.name == "" {

@@ -32,8 +32,8 @@ func (b *Builder) internKey(name string) int32 {
 		k = int32(len(b.h.Keys))
 		name = strings.Clone(name)
 		b.keys[name] = k
-		b.h.Keys = append(growToEstimate(b.h.Keys, b.Told), name)
-		b.keyStates = append(growToEstimate(b.keyStates, b.Told), keyState{lastAppender: -1})
+		b.h.Keys = append(growToEstimate(b.h.Keys, b.FractionAdded), name)
+		b.keyStates = append(growToEstimate(b.keyStates, b.FractionAdded), keyState{lastAppender: -1})
 	}
 	return k
 }
@@ -96,7 +96,7 @@ func (b *Builder) internVersion(key int32, v Value) int32 {
 		at = b.versions.find(&b.h, key, v)
 	}
 	if *at == 0 {
-		b.h.Versions = append(growToEstimate(b.h.Versions, b.Told), Version{Key: key, Writer: Nobody, Value: v})
+		b.h.Versions = append(growToEstimate(b.h.Versions, b.FractionAdded), Version{Key: key, Writer: Nobody, Value: v})
 		*at = int32(len(b.h.Versions))
 	}
 	return *at - 1

@@ -219,7 +219,7 @@ func TestSummaryCountsShardsOnceAndListsMissing(t *testing.T) {
 		"a shard is missing")
 	require.Equal(t, ExitUnknown,
 		Result{Shards: 1, Done: []Done{done(1, func(d *Done) {
-			d.Told = []string{"1", "2"}
+			d.OutcomeHashes = []string{"1", "2"}
 		})}}.Summary().ExitCode(), "a simulation told two things")
 	require.Equal(t, ExitValid, Result{Shards: 1, Done: []Done{done(1, plain)}}.Summary().ExitCode())
 }

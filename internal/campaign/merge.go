@@ -32,7 +32,7 @@ func Merge(results ...Result) (Result, error) {
 		}
 		for _, d := range r.Done {
 			other, twice := byNumber[d.Number]
-			d.Told = d.outcomeHashes()
+			d.OutcomeHashes = d.outcomeHashes()
 			if twice {
 				d = mergeOutcomes(d, other)
 			}
@@ -49,7 +49,7 @@ func Merge(results ...Result) (Result, error) {
 // have several outcomes if it ran more than once, for example after a retry. The list is sorted, and has at
 // most shardOutcomesMax entries.
 func (d Done) outcomeHashes() []string {
-	all := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(d.Told), d.Facts.digest()))))
+	all := slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(d.OutcomeHashes), d.Facts.digest()))))
 	return all[:min(len(all), shardOutcomesMax)]
 }
 
@@ -60,23 +60,23 @@ func (d Done) outcomeHashes() []string {
 // mergeOutcomes must be commutative, associative and idempotent, because [Merge] promises that the order,
 // grouping and repetition of its arguments do not matter.
 func mergeOutcomes(a, b Done) Done {
-	hashes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, b.Told))))
+	hashes := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.OutcomeHashes, b.OutcomeHashes))))
 	worst := a
 	if isWorse(b, a) {
 		worst = b
 	}
-	worst.Told = hashes[:min(len(hashes), shardOutcomesMax)]
+	worst.OutcomeHashes = hashes[:min(len(hashes), shardOutcomesMax)]
 	return worst
 }
 
 // isWorse reports whether outcome "a" of a shard is worse than outcome b, which normally means that more of
 // its runs failed.
 func isWorse(a, b Done) bool {
-	a.Told, b.Told = nil, nil
+	a.OutcomeHashes, b.OutcomeHashes = nil, nil
 	// Break ties by comparing everything else too, so that the choice between two outcomes never depends on
 	// which of them came first.
 	return cmp.Or(
-		cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Unknown-a.Starved, b.Unknown-b.Starved),
+		cmp.Compare(a.Failed, b.Failed), cmp.Compare(a.Unknown-a.Inconclusive, b.Unknown-b.Inconclusive),
 		cmp.Compare(a.Unknown, b.Unknown), cmp.Compare(a.Runs, b.Runs),
 		bytes.Compare(encode(a.Facts), encode(b.Facts)), bytes.Compare(encode(a.Cost), encode(b.Cost)),
 	) > 0

@@ -40,7 +40,7 @@ type Done struct {
 	//
 	// A shard may run more than once, but a simulation should give the same outcome every time. So a second hash
 	// means that the simulation is nondeterministic, or that someone submitted a wrong result.
-	Told []string `json:"told,omitempty"`
+	OutcomeHashes []string `json:"told,omitempty"`
 }
 
 // Facts is the deterministic part of a shard's outcome: running the shard again, on any machine, gives the
@@ -71,17 +71,17 @@ type Facts struct {
 	Marks    map[string]uint64 `json:"marks,omitempty"`
 	Findings []Finding         `json:"findings,omitempty"` // one per group, sorted by key
 
-	// Starved counts those of the Unknown runs that showed nothing wrong, but in which too little succeeded.
-	Starved int `json:"starved,omitempty"`
-	// Combinations breaks Runs and Starved down by matrix.Cell.Combination, in a shard of real runs. Only the seeds
+	// Inconclusive counts those of the Unknown runs that showed nothing wrong, but in which too little succeeded.
+	Inconclusive int `json:"starved,omitempty"`
+	// Combinations breaks Runs and Inconclusive down by matrix.Cell.Combination, in a shard of real runs. Only the seeds
 	// of one combination can make up for each other, and they may be spread over many shards.
 	Combinations map[string]SeedCounts `json:"combinations,omitempty"`
 }
 
 // SeedCounts counts a shard's runs of one combination.
 type SeedCounts struct {
-	Runs    int `json:"runs"`
-	Starved int `json:"starved,omitempty"`
+	Runs         int `json:"runs"`
+	Inconclusive int `json:"starved,omitempty"`
 }
 
 // Cost is the part of a shard's outcome that may differ each time the shard runs, such as its timings.
@@ -98,7 +98,7 @@ type Cost struct {
 	// The error messages of earlier attempts to run this shard, if it had to be retried. Only the senkei process
 	// that collects the results knows about retries, so that process fills in the list.
 	Broken []string `json:"broken,omitempty"`
-	// Warnings holds the notes of the runs that passed or starved, each with its number of runs.
+	// Warnings holds the notes of the runs that passed or were inconclusive, each with its number of runs.
 	Warnings map[string]int `json:"warnings,omitempty"`
 }
 

@@ -21,7 +21,7 @@ type Summary struct {
 	CPU        time.Duration
 	Runs       int // this count and those below exclude the canary's shard
 	Failed     int
-	Unknown    int // without the starved runs that other seeds make up for
+	Unknown    int // without the inconclusive runs that other seeds make up for
 	Digest     uint64
 	Operations int
 	OK         int
@@ -113,8 +113,8 @@ func (r Result) Summary() Summary {
 	}
 	t := r.Tally(nil, 0)
 	for series, c := range t.Series() {
-		if t.Tolerates(series, tally.Starved) {
-			s.Unknown -= c.Starved
+		if t.Tolerates(series, tally.Inconclusive) {
+			s.Unknown -= c.Inconclusive
 		}
 	}
 	s.Groups = foldUnshrunk(groups)

@@ -16,8 +16,8 @@ func (d *Done) SetTally(t *tally.Tally) {
 	total := t.Total()
 	d.Runs = total.Runs
 	d.Failed = total.Violated
-	d.Unknown = total.Undecided + total.Starved
-	d.Starved = total.Starved
+	d.Unknown = total.Undecided + total.Inconclusive
+	d.Inconclusive = total.Inconclusive
 	d.Warnings = map[string]int{}
 	warnings := t.Warnings()
 	for _, w := range warnings[:min(len(warnings), warningsMax)] {
@@ -31,9 +31,9 @@ func (d *Done) SetTally(t *tally.Tally) {
 	for _, name := range slices.Sorted(maps.Keys(series)) {
 		c := series[name]
 		if fitsName(name) && len(d.Combinations) < combinationsMax {
-			d.Combinations[name] = SeedCounts{Runs: c.Runs, Starved: c.Starved}
+			d.Combinations[name] = SeedCounts{Runs: c.Runs, Inconclusive: c.Inconclusive}
 		} else {
-			d.Starved -= c.Starved // without their combination, nothing can make up for them
+			d.Inconclusive -= c.Inconclusive // without their combination, nothing can make up for them
 		}
 	}
 }
@@ -59,14 +59,14 @@ func (r Result) Tally(known []string, missing int) *tally.Tally {
 }
 
 // isDisputed reports whether the shard should be deterministic, but gave several outcomes.
-func (d Done) isDisputed() bool { return len(d.Told) > 1 && !d.Live }
+func (d Done) isDisputed() bool { return len(d.OutcomeHashes) > 1 && !d.Live }
 
 func (d Done) addTo(t *tally.Tally) {
-	rest := tally.Counts{Runs: d.Runs, Violated: d.Failed, Undecided: d.Unknown - d.Starved, Starved: d.Starved}
+	rest := tally.Counts{Runs: d.Runs, Violated: d.Failed, Undecided: d.Unknown - d.Inconclusive, Inconclusive: d.Inconclusive}
 	for name, c := range d.Combinations {
-		t.AddCounts(name, tally.Counts{Runs: c.Runs, Starved: c.Starved})
+		t.AddCounts(name, tally.Counts{Runs: c.Runs, Inconclusive: c.Inconclusive})
 		rest.Runs -= c.Runs
-		rest.Starved -= c.Starved
+		rest.Inconclusive -= c.Inconclusive
 	}
 	t.AddCounts(d.Part, rest)
 	left := map[tally.Outcome]int{tally.Violated: rest.Violated, tally.Undecided: rest.Undecided}

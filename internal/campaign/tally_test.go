@@ -13,7 +13,7 @@ import (
 )
 
 func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {
-	outcomes := append(slices.Repeat([]tally.Outcome{tally.Passed, tally.Starved, tally.Passed, tally.Passed}, 8), tally.Undecided)
+	outcomes := append(slices.Repeat([]tally.Outcome{tally.Passed, tally.Inconclusive, tally.Passed, tally.Passed}, 8), tally.Undecided)
 	rapid.Check(t, func(t *rapid.T) {
 		var whole tally.Tally
 		r := Result{Format: formatVersion, Campaign: "c", ID: "0123456789abcdef", Shards: rapid.IntRange(1, 6).Draw(t, "shards")}
@@ -43,7 +43,7 @@ func TestAVerdictDoesNotDependOnTheShards(t *testing.T) {
 func TestAFailureOnItsOwnIsNotMergedWithAnIncidentalOne(t *testing.T) {
 	finding := func(incidental bool) Finding {
 		return Finding{Finder: "a", Runs: 1, Failures: signature.Failures{
-			{Signature: signature.Signature{Property: "a"}}, {Signature: signature.Signature{Property: "b"}, Incidental: incidental},
+			{Signature: signature.Signature{Property: "a"}}, {Signature: signature.Signature{Property: "b"}, Secondary: incidental},
 		}}
 	}
 	require.Len(t, Gather([]Finding{finding(true), finding(false)}), 2)

@@ -121,9 +121,9 @@ func (d Done) validate() error {
 		return errors.New("its times are out of range")
 	case !fitsName(d.Part) || !fitsName(d.Bug) || tooManyNames:
 		return errors.New("a name is too long, or there are too many")
-	case len(d.Findings) > FindingsMax || len(d.Told) > shardOutcomesMax:
+	case len(d.Findings) > FindingsMax || len(d.OutcomeHashes) > shardOutcomesMax:
 		return fmt.Errorf("%d findings and %d tellings are more than %d and %d",
-			len(d.Findings), len(d.Told), FindingsMax, shardOutcomesMax)
+			len(d.Findings), len(d.OutcomeHashes), FindingsMax, shardOutcomesMax)
 	}
 	for kind, n := range d.Faults {
 		if !fitsName(kind) || n < 0 || n > countMax {
@@ -135,7 +135,7 @@ func (d Done) validate() error {
 			return errors.New("its marks are out of range")
 		}
 	}
-	for _, sum := range d.Told {
+	for _, sum := range d.OutcomeHashes {
 		if !digestPattern.MatchString(sum) {
 			return errors.New("its tellings are no sums")
 		}
@@ -160,20 +160,20 @@ func (d Done) validate() error {
 	return d.validateTally()
 }
 
-// validateTally checks the starved runs, the combinations and the warnings.
+// validateTally checks the inconclusive runs, the combinations and the warnings.
 func (d Done) validateTally() error {
 	if len(d.Combinations) > combinationsMax || len(d.Warnings) > warningsMax {
 		return errors.New("it has too many combinations or warnings")
 	}
-	rest := SeedCounts{Runs: d.Runs, Starved: d.Starved}
+	rest := SeedCounts{Runs: d.Runs, Inconclusive: d.Inconclusive}
 	for name, c := range d.Combinations {
-		if !fitsName(name) || c.Starved < 0 || c.Starved > c.Runs || c.Runs > rest.Runs {
+		if !fitsName(name) || c.Inconclusive < 0 || c.Inconclusive > c.Runs || c.Runs > rest.Runs {
 			return errors.New("its combinations are out of range")
 		}
 		rest.Runs -= c.Runs
-		rest.Starved -= c.Starved
+		rest.Inconclusive -= c.Inconclusive
 	}
-	if d.Starved < 0 || d.Starved > d.Unknown || rest.Starved < 0 {
+	if d.Inconclusive < 0 || d.Inconclusive > d.Unknown || rest.Inconclusive < 0 {
 		return errors.New("its counts contradict each other")
 	}
 	for text, runs := range d.Warnings {
@@ -218,7 +218,7 @@ func (f Finding) Bounded() Finding {
 		f.Failures[i].Reason = ""
 	}
 	for n := len(f.Failures) - 1; len(encode(f.Failures)) > failuresBytesMax; n-- {
-		f.Failures = f.Failures[:n].With(signature.Failure{Signature: signature.Unchecked, Incidental: true})
+		f.Failures = f.Failures[:n].With(signature.Failure{Signature: signature.Unchecked, Secondary: true})
 	}
 	return f
 }

@@ -72,7 +72,7 @@ func verifyCertificate(h history.History, c certificate.Certificate) error {
 		known := textfmt.JoinNames(specs.All(), func(s specs.Spec) string { return s.ID })
 		return fmt.Errorf("it uses the unknown model %q; the models are %s", c.Model, known)
 	}
-	if !m.Knows(h) {
+	if !m.Supports(h) {
 		return fmt.Errorf("it is for the model %s, which does not fit this history", c.Model)
 	}
 	return m.Verify(h, c)

@@ -89,18 +89,18 @@ func Read(ctx context.Context, req Request) (Encoder, error) {
 // write operation, as with a queue.
 func withFirstWrites(h history.History, initial history.Initial) (history.History, error) {
 	written := initial.Written(h)
-	if specs.Register.Knows(h) {
+	if specs.Register.Supports(h) {
 		return written, nil
 	}
 
 	// The operations alone do not always tell which model h has. Appends and reads fit both a string, which can be
 	// written, and a list, which cannot. The type of the initial value then picks the model: "a" means a string and is
 	// accepted, while [1] means a list and is refused.
-	someModelFits := slices.ContainsFunc(specs.All(), func(m specs.Spec) bool { return m.Knows(written) })
+	someModelFits := slices.ContainsFunc(specs.All(), func(m specs.Spec) bool { return m.Supports(written) })
 	for _, m := range specs.All() {
 		_, wrongType := m.Beginning(initial)
 		isIntended := wrongType == nil || !someModelFits
-		lacksWrites := m.Knows(h) && !m.Knows(written)
+		lacksWrites := m.Supports(h) && !m.Supports(written)
 		if isIntended && lacksWrites {
 			return h, usage.Errorf("--initial: the model %s has no writes that could set an initial value; "+
 				"pass --initial to senkei check instead", m.ID)

@@ -34,7 +34,7 @@ import (
 
 var (
 	passed  = checker.Verdict{Status: checker.Valid}
-	starved = checker.Verdict{Kind: checker.ThinEvidence, Reason: "the store hardly served"}
+	starved = checker.Verdict{Kind: checker.InsufficientCoverage, Reason: "the store hardly served"}
 	exited  = checker.Verdict{Reason: "n1 exited on its own"}
 
 	lostWrites = signature.Failure{Signature: signature.Signature{Property: "durability", Fault: signature.PowerCut}}
@@ -166,7 +166,7 @@ func (f *fakeHunt) tryToRun(t *testing.T) (o Outcome, err error) {
 func (f *fakeHunt) prepare(ctx context.Context, t *testing.T) (*Hunt, error) {
 	h, err := New(ctx, f.Settings)
 	require.NoError(t, err)
-	h.Judge = f.judge
+	h.Check = f.check
 	h.Progress = func(line string) { f.progress = append(f.progress, line) }
 
 	plan, err := h.chooseRuntime(ctx)
@@ -195,7 +195,7 @@ func (f *fakeHunt) play(ctx context.Context, t *testing.T) (Outcome, error) {
 	return h.end(ctx, h.play(ctx, &f.runner))
 }
 
-func (f *fakeHunt) judge(_ context.Context, dir harness.Dir) (harness.Result, error) {
+func (f *fakeHunt) check(_ context.Context, dir harness.Dir) (harness.Result, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.results[dir], nil

@@ -14,14 +14,14 @@ import (
 // This file has the rules by which a hunt without a violation is unknown, beyond those of package tally. Each adds a gap
 // to the tally: work that was required, and not done.
 //
-// A run starves if it shows nothing wrong but proves nothing: too few operations succeeded, or its faults had no effect.
+// A run is inconclusive if it shows nothing wrong but proves nothing: too few operations succeeded, or its faults had no effect.
 
-// starvedTriesMin is the number of starved tries from which starving is no longer put down to chance.
-const starvedTriesMin = 2
+// inconclusiveTriesMin is the number of inconclusive tries from which they are no longer put down to chance.
+const inconclusiveTriesMin = 2
 
-// alwaysStarved reports whether there were at least two tries, and each of them starved.
-func alwaysStarved(tries tally.Counts) bool {
-	return tries.Runs >= starvedTriesMin && tries.Starved == tries.Runs
+// alwaysInconclusive reports whether there were at least two tries, and each of them was inconclusive.
+func alwaysInconclusive(tries tally.Counts) bool {
+	return tries.Runs >= inconclusiveTriesMin && tries.Inconclusive == tries.Runs
 }
 
 // addGaps tells the tally what the hunt has left untested.
@@ -33,7 +33,7 @@ func (h *Hunt) addGaps() {
 			"To hunt without them, add --skip partition,delay", h.bypass)
 		return
 	}
-	h.addStarvingGaps()
+	h.addInconclusiveGaps()
 
 	// After an undecided run, more time would not help.
 	if h.tally.Total().Undecided == 0 {
@@ -52,29 +52,29 @@ func (h *Hunt) warnOfUndecidedSwaps() {
 	}
 }
 
-// addStarvingGaps makes the hunt unknown if an attack was tried at least twice and always starved. In a simulation, this
+// addInconclusiveGaps makes the hunt unknown if an attack was tried at least twice and was always inconclusive. In a simulation, this
 // applies to each workload. The tally would overlook that, as long as those tries are a small share of all runs.
-func (h *Hunt) addStarvingGaps() {
-	if !h.tally.Tolerates("", tally.Starved) {
-		return // so many runs starved that the tally says so itself
+func (h *Hunt) addInconclusiveGaps() {
+	if !h.tally.Tolerates("", tally.Inconclusive) {
+		return // so many runs were inconclusive that the tally says so itself
 	}
 
 	subjects := h.subjects.Series()
 	for _, name := range slices.Sorted(maps.Keys(subjects)) {
-		if alwaysStarved(subjects[name]) {
+		if alwaysInconclusive(subjects[name]) {
 			h.tally.AddGap("every try of %s tested too little", name)
 		}
 	}
 }
 
 // addFamilyGap makes the hunt unknown if it has not played each possible [family], or no attack at all. It names the
-// budget that the hunt needs, unless the attacks starve, which more time would not change.
+// budget that the hunt needs, unless the attacks are inconclusive, which more time would not change.
 func (h *Hunt) addFamilyGap() {
 	subjects := h.subjects.Series()
-	keepsStarving := func(a *Attack) bool { return subjects[a.subject()].Starved >= starvedTriesMin }
+	keepsStarving := func(a *Attack) bool { return subjects[a.subject()].Inconclusive >= inconclusiveTriesMin }
 
 	var missing []string
-	isHopeless := alwaysStarved(h.tally.Total())
+	isHopeless := alwaysInconclusive(h.tally.Total())
 	for _, f := range h.missingFamilies() {
 		missing = append(missing, f.name)
 		isHopeless = isHopeless || slices.ContainsFunc(h.members(f), keepsStarving)

@@ -51,12 +51,12 @@ type Settings struct {
 	Command cmdline.Command
 }
 
-// Hunt is one search for a violation. The caller of [New] must set Judge and Progress, and may then call Run once.
+// Hunt is one search for a violation. The caller of [New] must set Check and Progress, and may then call Run once.
 type Hunt struct {
 	Settings
 	System systems.System
-	// Judge judges the run in dir.
-	Judge experiment.Judge
+	// Check checks the run in dir.
+	Check experiment.CheckFunc
 	// Progress receives a line of text at the start and at the end of each run, and while a store does not serve.
 	Progress func(line string)
 
@@ -188,7 +188,7 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 
 // openRunner builds the store, and adds its versions to h.System.
 func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
-	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Judge: h.Judge, Progress: h.Progress}
+	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Check: h.Check, Progress: h.Progress}
 	if h.IsSimulated() {
 		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{
 			Options: options, ReviewsKeptRuns: true, ChecksInterruptedRuns: true,
@@ -200,8 +200,8 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 		return runner, nil
 	}
 
-	// Runs on real nodes are judged when the loop hands them over; see liveHunt.judge.
-	options.Judge = nil
+	// Runs on real nodes are judged when the loop hands them over; see liveHunt.check.
+	options.Check = nil
 	runner, err := h.Setup.NewLiveRunner(ctx, h.System, runtime, options)
 	if err != nil {
 		return nil, err

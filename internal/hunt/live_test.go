@@ -41,7 +41,7 @@ func TestDiskFaultsThatHitNothingAreGivenUp(t *testing.T) {
 	})
 	o := f.run(t)
 	require.Equal(t, checker.Valid, o.Status)
-	require.Zero(t, o.Tally.Total().Starved)
+	require.Zero(t, o.Tally.Total().Inconclusive)
 	require.Equal(t, Impossible, statusOf(o, "power-cut-all-twice"))
 	require.Equal(t, openings[1:], f.runs[1].scenes)
 }
@@ -204,7 +204,7 @@ func TestAStoppedRunStillShowsAnExit(t *testing.T) {
 	require.ErrorIs(t, err, broken)
 	require.Equal(t, checker.Unknown, o.Status)
 	require.Equal(t, 1, o.Tally.Total().Undecided)
-	require.Zero(t, o.Tally.Total().Starved, "the third run was only interrupted")
+	require.Zero(t, o.Tally.Total().Inconclusive, "the third run was only interrupted")
 }
 
 func TestAViolationOutranksAnError(t *testing.T) {

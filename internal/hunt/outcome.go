@@ -64,7 +64,7 @@ func (h *Hunt) count(run tally.Run, e example, isExample bool) tally.Outcome {
 	}
 
 	notes := tally.Notes(e.result.Checks, e.result.SearchWarnings())
-	if run.Outcome == tally.Starved && len(e.result.Missed) > 0 {
+	if run.Outcome == tally.Inconclusive && len(e.result.Missed) > 0 {
 		notes = append(notes, "A fault was not applied: "+e.result.Missed[0])
 	}
 	return h.tally.AddRun(run, notes...)
@@ -116,8 +116,8 @@ func (h *Hunt) summarize(o Outcome) string {
 		if o.Result != nil {
 			summary += ". The first such run: " + o.Groups[0].Example.Reason
 		}
-	case total.Starved > 0:
-		summary += fmt.Sprintf("; %d of the runs tested too little to prove anything", total.Starved)
+	case total.Inconclusive > 0:
+		summary += fmt.Sprintf("; %d of the runs tested too little to prove anything", total.Inconclusive)
 	}
 	return summary
 }

@@ -103,28 +103,28 @@ func (h *liveHunt) finish(ctx context.Context, r *run, ended *experiment.Run, er
 		return h.finishUnstarted(ctx, r)
 	}
 
-	err = h.judge(ctx, r, ended)
+	err = h.check(ctx, r, ended)
 	h.longestRun = max(h.longestRun, time.Since(r.service.began))
 	h.noteVerdict(r)
 	h.record(r)
 	return cmp.Or(r.err, err)
 }
 
-// judge sets r.test and r.result. The hunt does not leave this to the runner, for three reasons. The report needs the
+// check sets r.test and r.result. The hunt does not leave this to the runner, for three reasons. The report needs the
 // run's replay command, which is known only now. A run that ended with an error may hold a violation. And checks take
 // much memory, so they must take turns.
-func (h *liveHunt) judge(ctx context.Context, r *run, ended *experiment.Run) error {
+func (h *liveHunt) check(ctx context.Context, r *run, ended *experiment.Run) error {
 	var replayErr error
 	r.test, replayErr = h.recordReplay(r.dir)
 
-	result, err := h.Judge(ctx, r.dir)
+	result, err := h.Check(ctx, r.dir)
 	if err != nil && result.Checks.Status != checker.Invalid {
-		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
+		result.Checks = checker.Verdict{Summary: checker.SummaryUnknown, Reason: err.Error()}
 	}
 	ended.SetResult(result)
 	r.result = ended.Result
 
-	if ended.HasOverstayed() { // it was ended by force, and may lack files
+	if ended.TimedOut() { // it was ended by force, and may lack files
 		return nil
 	}
 	return replayErr

@@ -17,13 +17,13 @@ func (h *liveHunt) record(r *run) {
 	outcome := r.outcome()
 	h.bypass = cmp.Or(h.bypass, r.test.Bypass)
 
-	// Two kinds of starved run say nothing about the store, and are not counted: one that the hunt cut short, and one
+	// Two kinds of inconclusive run say nothing about the store, and are not counted: one that the hunt cut short, and one
 	// whose disk faults hit nothing.
-	if outcome == tally.Starved && r.stopped {
+	if outcome == tally.Inconclusive && r.stopped {
 		r.countTries()
 		return
 	}
-	if outcome == tally.Starved && hasUnusedDisks(r.test) {
+	if outcome == tally.Inconclusive && hasUnusedDisks(r.test) {
 		h.giveUpDisks(unusedDisksReason)
 		r.returnTries()
 		return
@@ -54,9 +54,9 @@ func (h *liveHunt) record(r *run) {
 
 // outcome classifies the run, without regard to known failures.
 func (r *run) outcome() tally.Outcome {
-	// Other runs can make up for a starved one, but not if its checks noticed a violation while it was running.
+	// Other runs can make up for an inconclusive one, but not if its checks noticed a violation while it was running.
 	o := tally.OutcomeOf(r.result.Checks)
-	if o == tally.Starved && r.service.read().violated {
+	if o == tally.Inconclusive && r.service.read().violated {
 		return tally.Undecided
 	}
 	return o

@@ -95,13 +95,13 @@ func (h *Hunt) recordSeed(ctx context.Context, r *seedsearch.SeedRun) error {
 	}
 
 	recorded, err := r.Dir.ReadTest()
-	if r.HasOverstayed() { // it was ended by force, and may lack files
+	if r.TimedOut() { // it was ended by force, and may lack files
 		err = nil
 	}
 
 	// A run whose disk faults hit nothing says nothing about the store, and is not counted.
 	outcome := tally.OutcomeOf(r.Result.Checks)
-	if outcome == tally.Starved && hasUnusedDisks(recorded) {
+	if outcome == tally.Inconclusive && hasUnusedDisks(recorded) {
 		h.ruleOut((*Attack).needsDisks, unusedDisksReason)
 		return nil
 	}

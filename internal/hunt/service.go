@@ -37,7 +37,7 @@ func (h *liveHunt) throughput() (best float64) {
 
 // serviceWatch is a experiment.Observer that measures how the store serves. Any goroutine may call read.
 type serviceWatch struct {
-	experiment.Silent
+	experiment.NopObserver
 	began time.Time
 
 	mu        sync.Mutex

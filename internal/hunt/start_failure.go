@@ -71,7 +71,7 @@ func (h *liveHunt) finishUnstarted(ctx context.Context, r *run) error {
 		r.countTries()
 
 	case nodeExit:
-		r.result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: shortLine(r.err.Error())}
+		r.result.Checks = checker.Verdict{Summary: checker.SummaryUnknown, Reason: shortLine(r.err.Error())}
 		h.note(r, "%s", r.result.Checks.Reason)
 		if len(r.neighbors) > 0 {
 			h.becomeCrowded()
@@ -119,7 +119,7 @@ func (h *liveHunt) warnOfCrowding(ctx context.Context, r *run) {
 func (h *liveHunt) explainNoService(ctx context.Context, r *run) (cause string, nodeFailed bool) {
 	// Without an error of their own, the nodes may have started, and then crashed.
 	if r.err == nil || errors.Is(r.err, errNoService) {
-		if result, err := h.Judge(ctx, r.dir); err == nil && len(result.Failures) > 0 {
+		if result, err := h.Check(ctx, r.dir); err == nil && len(result.Failures) > 0 {
 			return shortLine(result.Failures[0].Reason), true
 		}
 	}

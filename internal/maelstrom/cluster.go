@@ -156,15 +156,15 @@ func (c *pipeCluster) Resume(ctx context.Context, ids ...history.NodeID) error {
 }
 
 // Inspect implements cluster.Inspector.
-func (c *pipeCluster) Inspect(_ context.Context, id history.NodeID) (cluster.Condition, error) {
+func (c *pipeCluster) Inspect(_ context.Context, id history.NodeID) (cluster.NodeState, error) {
 	n := c.nodes[id]
 	if n == nil {
-		return cluster.Condition{}, fmt.Errorf("%q is not a node of this cluster", id)
+		return cluster.NodeState{}, fmt.Errorf("%q is not a node of this cluster", id)
 	}
 	current := n.current.Load()
 	table, err := c.processTable(current.started)
 	if err != nil {
-		return cluster.Condition{}, err
+		return cluster.NodeState{}, err
 	}
 	return current.child.Inspect(table)
 }

@@ -48,7 +48,7 @@ func TestAStalledNodeIsNamedWithItsLog(t *testing.T) {
 	// The node stalls after its first broadcast. The next requests time out after 5 s, so a shorter run would save nothing.
 	r.test.Time = harness.Duration(4 * time.Second)
 	require.NoError(t, r.run())
-	result, err := Judge(t.Context(), r.dir, verdict.Options{})
+	result, err := Check(t.Context(), r.dir, verdict.Options{})
 	require.NoError(t, err)
 	require.Equal(t, "unknown", result.Verdict)
 	require.Regexp(t, `^n0 stopped serving at .*not even a final read.*no reply to read within 5s`, result.Reason)
@@ -74,14 +74,14 @@ func TestOnlyFruitlessRequestsAfterTheFaultsAreAStall(t *testing.T) {
 		stalls   int
 	}{
 		"timeouts":              {workload.LinKV, history.History{Ops: silent}, 1},
-		"timeouts under faults": {workload.LinKV, history.History{Ops: silent, Faults: []history.Span{{End: 9 * s}}}, 0},
+		"timeouts under faults": {workload.LinKV, history.History{Ops: silent, Faults: []history.FaultInterval{{End: 9 * s}}}, 0},
 		"recovery":              {workload.LinKV, history.History{Ops: append(silent, op(history.OK, 13*s, 13*s))}, 0},
 		"conflicts":             {workload.TxnRWRegister, history.History{Ops: refused}, 0},
 		"refused final reads":   {workload.GCounter, history.History{Ops: refused}, 1},
 	} {
 		w, err := workload.New(c.workload, workload.Options{Topology: "grid"})
 		require.NoError(t, err)
-		j := judgement{test: record.Record{Test: harness.Test{Nodes: []history.NodeID{"n0"}}}, workload: w, history: c.history}
+		j := checkedRun{test: record.Record{Test: harness.Test{Nodes: []history.NodeID{"n0"}}}, workload: w, history: c.history}
 		require.Len(t, j.findStalls(), c.stalls, name)
 
 		isStall := func(v checker.Verdict) bool { return v.Kind == nodeStalled && v.Status == checker.Unknown }

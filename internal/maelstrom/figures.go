@@ -17,7 +17,7 @@ import (
 
 // This file computes the statistics of a recorded run (the figures type). It also makes the checks that
 // need only those statistics, such as whether enough requests succeeded. The check of the history itself, for
-// example for linearizability, is not here; see [Judge].
+// example for linearizability, is not here; see [Check].
 
 // figures holds the statistics of a run. They are the same statistics that Maelstrom reports, and writeResults writes
 // them to results.edn.
@@ -65,12 +65,12 @@ func (f figures) perOperation(messages int) float64 {
 	return float64(messages) / float64(f.all.total())
 }
 
-func (j judgement) measure() figures {
-	f := figures{byFunc: map[history.Func]*tally{}, stalls: j.summarizeStalls()}
-	for _, function := range j.workload.Functions {
+func (cr checkedRun) measure() figures {
+	f := figures{byFunc: map[history.Func]*tally{}, stalls: cr.summarizeStalls()}
+	for _, function := range cr.workload.Functions {
 		f.byFunc[function] = &tally{}
 	}
-	for _, op := range j.history.Ops {
+	for _, op := range cr.history.Ops {
 		f.all.add(op)
 		if t := f.byFunc[op.In.F]; t != nil {
 			t.add(op)
@@ -79,11 +79,11 @@ func (j judgement) measure() figures {
 			f.malformed.add(op)
 		}
 	}
-	switch j.workload.Object {
+	switch cr.workload.Object {
 	case history.OnSet:
-		f.set = new(converge.SetStatistics(j.history))
+		f.set = new(converge.SetStatistics(cr.history))
 	case history.OnCounter:
-		f.counter = new(converge.CounterStatistics(j.history))
+		f.counter = new(converge.CounterStatistics(cr.history))
 	}
 	return f
 }
@@ -99,16 +99,16 @@ const (
 //
 // Some of the verdicts are purely informational, and are always Valid. Their Reason field holds a line for
 // the user, such as the number of messages per operation.
-func (j judgement) checkFigures(f figures) []checker.Verdict {
-	all := []checker.Verdict{j.checkSuccesses(f), j.checkAvailability(f), j.checkFaultsHappened()}
+func (cr checkedRun) checkFigures(f figures) []checker.Verdict {
+	all := []checker.Verdict{cr.checkSuccesses(f), cr.checkAvailability(f), cr.checkFaultsHappened()}
 	if f.malformed.total() > 0 {
 		reason := fmt.Sprintf("the outcome of %s is unknown, because the reply broke the protocol. %s",
 			textfmt.Count(f.malformed.total(), "operation"), textfmt.Sentence(checker.Cause(f.malformed.firstError)))
-		all = append(all, checker.Verdict{Property: "well-formed replies", Summary: checker.NothingProved, Reason: reason})
+		all = append(all, checker.Verdict{Property: "well-formed replies", Summary: checker.SummaryUnknown, Reason: reason})
 	}
 	if f.stalls.text != "" {
 		all = append(all, checker.Verdict{
-			Property: "every node serves", Kind: nodeStalled, Summary: checker.NothingProved, Reason: f.stalls.text,
+			Property: "every node serves", Kind: nodeStalled, Summary: checker.SummaryUnknown, Reason: f.stalls.text,
 		})
 	}
 
@@ -117,7 +117,7 @@ func (j judgement) checkFigures(f figures) []checker.Verdict {
 			Property: name, Status: checker.Valid, Kind: checker.Measurement, Reason: fmt.Sprintf(format, args...),
 		})
 	}
-	if messages := j.record.Messages; f.all.total() > 0 && messages.All().Sent > 0 {
+	if messages := cr.record.Messages; f.all.total() > 0 && messages.All().Sent > 0 {
 		note("messages", "Messages per operation: %.2f between servers (%s messages), %.2f with the clients'",
 			f.perOperation(messages.Servers.Sent), textfmt.Number(messages.Servers.Sent),
 			f.perOperation(messages.All().Sent))
@@ -129,19 +129,19 @@ func (j judgement) checkFigures(f figures) []checker.Verdict {
 }
 
 // gradedFigures returns the figures by which the Gossip Glomers challenges grade a run, for the top of the report.
-func (j judgement) gradedFigures(f figures) []report.Figure {
+func (cr checkedRun) gradedFigures(f figures) []report.Figure {
 	if f.all.total() == 0 {
 		return nil
 	}
 	const gradedNodes = 25
 	goals := func(d, e string) string {
-		if j.workload.Name != workload.Broadcast || len(j.test.Nodes) != gradedNodes {
+		if cr.workload.Name != workload.Broadcast || len(cr.test.Nodes) != gradedNodes {
 			return ""
 		}
 		return fmt.Sprintf(" Challenge 3d asks for under %s, and 3e for under %s.", d, e)
 	}
 	var all []report.Figure
-	if messages := j.record.Messages; messages.All().Sent > 0 {
+	if messages := cr.record.Messages; messages.All().Sent > 0 {
 		all = append(all, report.Figure{
 			Name: "Messages per operation", Value: fmt.Sprintf("%.2f", f.perOperation(messages.Servers.Sent)),
 			Remark: textfmt.Count(messages.Servers.Sent, "message") + " between servers." + goals("30", "20"),
@@ -183,7 +183,7 @@ func describeQuantiles(all []converge.Quantile) string {
 
 // wasCutShort reports whether the run ended early. If so, the nodes may simply have had too little time to
 // complete an operation.
-func (j judgement) wasCutShort() bool { return j.test.Ended.IsZero() || len(j.test.Problems) > 0 }
+func (cr checkedRun) wasCutShort() bool { return cr.test.Ended.IsZero() || len(cr.test.Problems) > 0 }
 
 // checkSuccesses checks that each kind of request succeeded at least once. A kind without a success makes the
 // verdict Invalid, except in three cases that make it Unknown:
@@ -191,24 +191,24 @@ func (j judgement) wasCutShort() bool { return j.test.Ended.IsZero() || len(j.te
 //   - No request of that kind was sent.
 //   - The run was cut short.
 //   - The kind is compare-and-set, whose expected value may simply never have matched.
-func (j judgement) checkSuccesses(f figures) checker.Verdict {
+func (cr checkedRun) checkSuccesses(f figures) checker.Verdict {
 	v := checker.Verdict{Property: "every kind of request succeeds", Status: checker.Valid, Kind: successOfEach}
-	for _, function := range j.workload.Functions {
-		t, request := f.byFunc[function], j.workload.RequestOf(function)
+	for _, function := range cr.workload.Functions {
+		t, request := f.byFunc[function], cr.workload.RequestOf(function)
 		if t.ok > 0 {
 			continue
 		}
 		if t.total() == 0 {
-			v.Status, v.Summary = checker.Unknown, checker.NothingProved
+			v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 			v.Reason = fmt.Sprintf("No %s was sent; raise --rate or --time-limit.", request)
 			continue
 		}
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+		v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 		v.Reason = fmt.Sprintf("No %s succeeded, in %s.", request, textfmt.Count(t.total(), "attempt"))
 		if t.firstError.Err != "" {
 			v.Reason += " " + textfmt.Sentence(checker.Cause(t.firstError))
 		}
-		if function != history.CAS && !j.wasCutShort() {
+		if function != history.CAS && !cr.wasCutShort() {
 			v.Status, v.Summary = checker.Invalid, "no "+request+" succeeded"
 			v.Subject = request
 			return v
@@ -218,17 +218,17 @@ func (j judgement) checkSuccesses(f figures) checker.Verdict {
 }
 
 // checkAvailability checks the share of successes against Settings.Availability.
-func (j judgement) checkAvailability(f figures) checker.Verdict {
+func (cr checkedRun) checkAvailability(f figures) checker.Verdict {
 	v := checker.Verdict{Property: "share of successes", Status: checker.Valid, Kind: shareOfSuccesses}
-	if f.all.okFraction() >= j.record.Availability {
+	if f.all.okFraction() >= cr.record.Availability {
 		return v
 	}
 	v.Status, v.Summary = checker.Invalid, "too few requests succeeded"
-	if j.wasCutShort() {
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+	if cr.wasCutShort() {
+		v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 	}
 	v.Reason = fmt.Sprintf("%s of %s succeeded, but --availability asks for %.6g%%.",
-		textfmt.Number(f.all.ok), textfmt.Count(f.all.total(), "operation"), 100*j.record.Availability)
+		textfmt.Number(f.all.ok), textfmt.Count(f.all.total(), "operation"), 100*cr.record.Availability)
 	if f.all.firstError.Err != "" {
 		v.Reason += " " + textfmt.Sentence(checker.Cause(f.all.firstError))
 	}
@@ -236,11 +236,11 @@ func (j judgement) checkAvailability(f figures) checker.Verdict {
 }
 
 // checkFaultsHappened checks that every requested kind of fault took effect at least once.
-func (j judgement) checkFaultsHappened() checker.Verdict {
+func (cr checkedRun) checkFaultsHappened() checker.Verdict {
 	v := checker.Verdict{Property: "coverage", Status: checker.Valid}
-	for _, kind := range j.test.Nemesis {
-		if !slices.ContainsFunc(j.history.Faults, func(f history.Span) bool { return f.Kind == kind }) {
-			v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, "no "+kind+" fault took effect"
+	for _, kind := range cr.test.Nemesis {
+		if !slices.ContainsFunc(cr.history.Faults, func(f history.FaultInterval) bool { return f.Kind == kind }) {
+			v.Status, v.Summary, v.Reason = checker.Unknown, checker.SummaryUnknown, "no "+kind+" fault took effect"
 		}
 	}
 	return v

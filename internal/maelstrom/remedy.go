@@ -14,10 +14,10 @@ import (
 //
 // It knows one mistake: a node returns a default such as 0 for a key that has no value, as a Go map does. Clients write
 // only positive integers, so any other result of a read is such a default.
-func (j judgement) suggestRemedy(core *checker.Core) string {
+func (cr checkedRun) suggestRemedy(core *checker.Core) string {
 	var remedy string
 	var reads []history.Micro
-	switch op := core.Culprit; j.workload.Name {
+	switch op := core.Culprit; cr.workload.Name {
 	case workload.TxnRWRegister:
 		remedy = "A key that has not been written must be read as null."
 		for m := range op.Out.Value.Micros() {

@@ -57,10 +57,10 @@ func ednFloat(f float64) string {
 
 // writeResults writes the verdict and the figures as results.edn. The keys of the figures are Maelstrom's own, so that
 // scripts written for Maelstrom can read them. Do not rename them.
-func (j judgement) writeResults(w io.Writer, f figures, r harness.Result) error {
-	stats := append(ednMap{validEntry(j.checkSuccesses(f).Status)}, f.all.entries()...)
+func (cr checkedRun) writeResults(w io.Writer, f figures, r harness.Result) error {
+	stats := append(ednMap{validEntry(cr.checkSuccesses(f).Status)}, f.all.entries()...)
 	var byFunc ednMap
-	for _, function := range j.workload.Functions {
+	for _, function := range cr.workload.Functions {
 		t, status := f.byFunc[function], checker.Unknown
 		if t.ok > 0 {
 			status = checker.Valid
@@ -68,13 +68,13 @@ func (j judgement) writeResults(w io.Writer, f figures, r harness.Result) error 
 			status = checker.Invalid
 		}
 		entries := append(ednMap{validEntry(status)}, t.entries()...)
-		byFunc = append(byFunc, ednEntry{":" + j.workload.RequestOf(function), entries})
+		byFunc = append(byFunc, ednEntry{":" + cr.workload.RequestOf(function), entries})
 	}
-	messages := j.record.Messages
+	messages := cr.record.Messages
 	results := ednMap{
 		{":stats", append(stats, ednEntry{":by-f", byFunc})},
 		{":availability", ednMap{
-			validEntry(j.checkAvailability(f).Status),
+			validEntry(cr.checkAvailability(f).Status),
 			{":ok-fraction", ednFloat(f.all.okFraction())},
 		}},
 		{":net", ednMap{
@@ -83,7 +83,7 @@ func (j judgement) writeResults(w io.Writer, f figures, r harness.Result) error 
 			{":servers", f.messageEntries(messages.Servers)},
 			validEntry(checker.Valid),
 		}},
-		{":workload", j.workloadEntries(f, r)},
+		{":workload", cr.workloadEntries(f, r)},
 		validEntry(r.Checks.Status),
 	}
 	_, err := fmt.Fprintln(w, results.format(0))
@@ -108,7 +108,7 @@ func (f figures) messageEntries(c network.Counts) ednMap {
 // workloadEntries returns the :workload section of results.edn. The section holds one verdict, which combines
 // all verdicts but those that have a section of their own. For a set or counter workload, it also holds
 // that workload's statistics.
-func (j judgement) workloadEntries(f figures, r harness.Result) ednMap {
+func (cr checkedRun) workloadEntries(f figures, r harness.Result) ednMap {
 	var parts []checker.Verdict
 	for _, part := range r.Checks.Parts {
 		if part.Kind != successOfEach && part.Kind != shareOfSuccesses {

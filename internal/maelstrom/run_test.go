@@ -65,16 +65,16 @@ func (t *trial) run() error {
 	return Run(t.t.Context(), t.test, t.settings, t.schedule, t.dir, Hooks{})
 }
 
-// judge returns the verdict with its explanation.
-func (t *trial) judge() string {
-	result, err := Judge(t.t.Context(), t.dir, verdict.Options{})
+// check returns the verdict with its explanation.
+func (t *trial) check() string {
+	result, err := Check(t.t.Context(), t.dir, verdict.Options{})
 	require.NoError(t.t, err)
 	return fmt.Sprint(result.Verdict, ": ", result.Checks.Summary, ": ", strings.Join(result.Checks.Because(), " "))
 }
 
 func (t *trial) verdict() string {
 	require.NoError(t.t, t.run())
-	return t.judge()
+	return t.check()
 }
 
 func (t *trial) file(name string) string {
@@ -180,7 +180,7 @@ func TestAvailabilityIsCheckedOnRequest(t *testing.T) {
 	require.NoError(t, err)
 	rec.Availability = 1
 	require.NoError(t, rec.write(r.dir))
-	require.Regexp(t, `^invalid: too few requests succeeded: .* asks for 100%.*error 13`, r.judge())
+	require.Regexp(t, `^invalid: too few requests succeeded: .* asks for 100%.*error 13`, r.check())
 }
 
 func TestAStricterVerdictSaysSo(t *testing.T) {
@@ -207,7 +207,7 @@ func TestABadNodeEndsTheRun(t *testing.T) {
 			require.ErrorAs(t, err, new(NodeError))
 			require.Regexp(t, want, err.Error())
 			require.NotContains(t, err.Error(), "\x1b")
-			require.NotRegexp(t, "^valid", r.judge())
+			require.NotRegexp(t, "^valid", r.check())
 		})
 	}
 }

@@ -2,7 +2,7 @@
 //
 // It is one more runtime for package harness. The nodes are child processes, and package network connects their
 // standard input and output. Package workload supplies the clients. The run loop, the faults, the checkers and the
-// report are the same as in every other run. [Run] records a run, and [Judge] checks the run from its files.
+// report are the same as in every other run. [Run] records a run, and [Check] checks the run from its files.
 package maelstrom
 
 import (
@@ -45,7 +45,7 @@ const (
 
 func pathOf(dir harness.Dir, name string) string { return filepath.Join(string(dir), name) }
 
-// runRecord holds the Maelstrom-specific facts about a run, which Judge needs in addition to the history. It is
+// runRecord holds the Maelstrom-specific facts about a run, which Check needs in addition to the history. It is
 // stored in recordFile. The settings are saved before the run starts, and the other fields are added when it ends.
 type runRecord struct {
 	Settings

@@ -32,19 +32,19 @@ type spread struct {
 // followValue traces how far a lost value spread through the cluster, by finding the messages in the journal
 // that carried it. Nodes define their own message formats, so followValue can only search each message body for
 // the value, in the fields that findValueFields trusts.
-func (j judgement) followValue(loss converge.Loss) (spread, error) {
+func (cr checkedRun) followValue(loss converge.Loss) (spread, error) {
 	digits := []byte(loss.Element)
-	entries, err := j.readJournal(func(sent time.Duration, line []byte) bool {
+	entries, err := cr.readJournal(func(sent time.Duration, line []byte) bool {
 		return sent >= loss.Add.Start && hasNumber(line, digits)
 	})
 	if err != nil {
 		return spread{}, err
 	}
-	carriesValues, err := j.findValueFields()
+	carriesValues, err := cr.findValueFields()
 	if err != nil {
 		return spread{}, err
 	}
-	s := spread{loss: loss, isComplete: j.record.JournalIsComplete}
+	s := spread{loss: loss, isComplete: cr.record.JournalIsComplete}
 	since := map[string]time.Duration{} // when each node or service first got the value
 	for _, e := range entries {
 		// Decide whether this message really carried the lost value. The value is just a number, so an unrelated
@@ -58,7 +58,7 @@ func (j judgement) followValue(loss converge.Loss) (spread, error) {
 			continue
 		}
 		// A service is never read by a client, so nothing shows which of its requests carry values.
-		isToService := !slices.Contains(j.test.Nodes, history.NodeID(e.To))
+		isToService := !slices.Contains(cr.test.Nodes, history.NodeID(e.To))
 		if isRelay && !isToService && !slices.ContainsFunc(fields, carriesValues) {
 			if s.lookalike == nil && e.To == string(loss.Read.Node) && e.Lost == "" {
 				s.lookalike, s.lookalikeField = &e, fields[0].path

@@ -32,16 +32,16 @@ const stallRequestsMin = 2
 //
 // If the workload has final reads, any error counts, because those reads are retried. Otherwise only timeouts count:
 // a healthy node may well refuse its last few transactions.
-func (j judgement) findStalls() (stalls []stall) {
+func (cr checkedRun) findStalls() (stalls []stall) {
 	var healed time.Duration
-	for _, fault := range j.history.Faults {
+	for _, fault := range cr.history.Faults {
 		healed = max(healed, fault.End)
 	}
-	timeout := j.workload.Timeout(j.record.Latency.Mean)
+	timeout := cr.workload.Timeout(cr.record.Latency.Mean)
 	byNode, afterFaults := map[history.NodeID]stall{}, map[history.NodeID]int{}
-	for _, op := range j.history.Ops {
+	for _, op := range cr.history.Ops {
 		s := byNode[op.Node]
-		isFruitless := op.Outcome != history.OK && (j.workload.HasFinalReads() || op.End-op.Start >= timeout)
+		isFruitless := op.Outcome != history.OK && (cr.workload.HasFinalReads() || op.End-op.Start >= timeout)
 		switch {
 		case !op.Ended():
 		case !isFruitless:
@@ -58,7 +58,7 @@ func (j judgement) findStalls() (stalls []stall) {
 		}
 		byNode[op.Node] = s
 	}
-	for _, node := range j.test.Nodes {
+	for _, node := range cr.test.Nodes {
 		if afterFaults[node] >= stallRequestsMin {
 			stalls = append(stalls, byNode[node])
 		}
@@ -72,14 +72,14 @@ type stallSummary struct {
 	text  string         // sentences on all such nodes
 }
 
-func (j judgement) summarizeStalls() stallSummary {
-	stalls := j.findStalls()
+func (cr checkedRun) summarizeStalls() stallSummary {
+	stalls := cr.findStalls()
 	if len(stalls) == 0 {
 		return stallSummary{}
 	}
 
 	s := slices.MinFunc(stalls, func(a, b stall) int { return a.first.Invoke - b.first.Invoke })
-	text := s.describe(j.workload.HasFinalReads())
+	text := s.describe(cr.workload.HasFinalReads())
 	var others []string
 	for _, other := range stalls {
 		if other.node != s.node {
@@ -96,18 +96,18 @@ func (j judgement) summarizeStalls() stallSummary {
 
 // explainStalls tells of the nodes that stopped serving. If the verdict is unknown, that replaces its reason, which may
 // name only a symptom.
-func (j judgement) explainStalls(stalls stallSummary, r *harness.Result) {
+func (cr checkedRun) explainStalls(stalls stallSummary, r *harness.Result) {
 	if stalls.text == "" {
 		return
 	}
 
-	if r.Checks.Status == checker.Unknown && !j.wasCutShort() && (j.workload.HasFinalReads() || r.Checks.Kind == nodeStalled) {
+	if r.Checks.Status == checker.Unknown && !cr.wasCutShort() && (cr.workload.HasFinalReads() || r.Checks.Kind == nodeStalled) {
 		r.Reason, r.Checks.Reason = stalls.text, stalls.text
 		r.Notes = append(r.Notes, "Maelstrom may pass such a run, because it ignores final requests that fail.")
 	} else {
 		r.Notes = append(r.Notes, "Warning: "+stalls.text)
 	}
-	if line := lastLogLine(j.dir, stalls.first); line != "" {
+	if line := lastLogLine(cr.dir, stalls.first); line != "" {
 		r.Notes = append(r.Notes, fmt.Sprintf("The log of %s, nodes/%[1]s.log, ends with: %s", stalls.first, line))
 	}
 }

@@ -33,9 +33,9 @@ const (
 
 // readJournal returns the journal entries that pass the filter wanted, in the order in which they were
 // sent. It converts their times to the history's clock.
-func (j judgement) readJournal(wanted func(sent time.Duration, line []byte) bool) ([]network.Entry, error) {
-	origin := j.record.JournalOrigin
-	return readRequired(pathOf(j.dir, journalFile), func(r io.Reader) (all []network.Entry, err error) {
+func (cr checkedRun) readJournal(wanted func(sent time.Duration, line []byte) bool) ([]network.Entry, error) {
+	origin := cr.record.JournalOrigin
+	return readRequired(pathOf(cr.dir, journalFile), func(r io.Reader) (all []network.Entry, err error) {
 		err = network.ReadJournal(r,
 			func(sent time.Duration, line []byte) bool { return sent >= origin && wanted(sent-origin, line) },
 			func(e network.Entry) {
@@ -48,9 +48,9 @@ func (j judgement) readJournal(wanted func(sent time.Duration, line []byte) bool
 }
 
 // saveOpeningTrace saves the first messages since the clients began.
-func (j judgement) saveOpeningTrace() error {
+func (cr checkedRun) saveOpeningTrace() error {
 	count := 0
-	entries, err := j.readJournal(func(time.Duration, []byte) bool {
+	entries, err := cr.readJournal(func(time.Duration, []byte) bool {
 		count++
 		return count <= tracedMax
 	})
@@ -61,13 +61,13 @@ func (j judgement) saveOpeningTrace() error {
 	for _, e := range entries {
 		to = max(to, e.Sent, e.Arrived)
 	}
-	t := j.newTrace(entries, 0, to)
+	t := cr.newTrace(entries, 0, to)
 	t.Opening, t.Dropped = true, count-len(entries)
-	return j.dir.WriteTrace(t)
+	return cr.dir.WriteTrace(t)
 }
 
 // saveTraceBefore saves the messages that led up to a violation.
-func (j judgement) saveTraceBefore(core *checker.Core) error {
+func (cr checkedRun) saveTraceBefore(core *checker.Core) error {
 	from, to := core.Culprit.Start, core.Culprit.End
 	for _, op := range slices.Concat(core.Named, core.Ops) {
 		if to-op.Start <= traceSpanMax {
@@ -75,19 +75,19 @@ func (j judgement) saveTraceBefore(core *checker.Core) error {
 		}
 	}
 	from = max(0, from-traceSpanMin)
-	entries, err := j.readJournal(func(sent time.Duration, _ []byte) bool { return from <= sent && sent <= to })
+	entries, err := cr.readJournal(func(sent time.Duration, _ []byte) bool { return from <= sent && sent <= to })
 	if err != nil || len(entries) == 0 {
 		return err
 	}
 	if extra := len(entries) - tracedMax; extra > 0 {
 		entries, from = entries[extra:], entries[extra].Sent
 	}
-	return j.dir.WriteTrace(j.newTrace(entries, from, to))
+	return cr.dir.WriteTrace(cr.newTrace(entries, from, to))
 }
 
 // saveTraceOf saves a message diagram for a lost value. The diagram shows the first messages that carried the
 // value, and marks the node whose final read lacks it.
-func (j judgement) saveTraceOf(s spread) error {
+func (cr checkedRun) saveTraceOf(s spread) error {
 	if len(s.carriers) == 0 {
 		return nil
 	}
@@ -96,16 +96,16 @@ func (j judgement) saveTraceOf(s spread) error {
 	for _, e := range entries {
 		to = max(to, e.Sent, e.Arrived)
 	}
-	t := j.newTrace(entries, from, to+traceSpanMin)
+	t := cr.newTrace(entries, from, to+traceSpanMin)
 	t.Mark(s.loss.Read.Node, to, "its final read lacks "+s.loss.Element.String())
-	return j.dir.WriteTrace(t)
+	return cr.dir.WriteTrace(t)
 }
 
 // newTrace converts journal entries to a message diagram that covers the given time span.
 //
 // The diagram labels each client with its number in the history (Op.Process), not with a network name like
 // "c3". Clients that are not in the history, such as the sender of "init", are left out with their messages.
-func (j judgement) newTrace(entries []network.Entry, from, to time.Duration) *report.Trace {
+func (cr checkedRun) newTrace(entries []network.Entry, from, to time.Duration) *report.Trace {
 	var all history.Trace
 	for _, e := range entries {
 		event := history.TraceEvent{
@@ -116,19 +116,19 @@ func (j judgement) newTrace(entries []network.Entry, from, to time.Duration) *re
 		switch {
 		case isClient(e.From):
 			event.From, event.Kind = "", "request"
-			event.Process, isKnown = j.record.Processes[e.From]
+			event.Process, isKnown = cr.record.Processes[e.From]
 		case isClient(e.To):
 			event.To, event.Kind = "", "reply"
-			event.Process, isKnown = j.record.Processes[e.To]
+			event.Process, isKnown = cr.record.Processes[e.To]
 		}
 		if isKnown && !event.Moment() {
 			all.Messages = append(all.Messages, event)
 		}
 	}
-	t := record.Messages(all, to, j.test.Test)
+	t := record.Messages(all, to, cr.test.Test)
 	t.From = from
 	for _, m := range all.Messages {
-		if m.To != "" && !slices.Contains(j.test.Nodes, m.To) && !slices.Contains(t.Services, m.To) {
+		if m.To != "" && !slices.Contains(cr.test.Nodes, m.To) && !slices.Contains(t.Services, m.To) {
 			t.Services = append(t.Services, m.To)
 		}
 	}

@@ -27,11 +27,11 @@ type field struct {
 // A delivery speaks for a field if it is the first to bring a number to a node, and the node's last read returns that
 // number. It speaks against the field if the read lacks the number, or if the sender had never received it. If no field
 // wins its vote, the predicate accepts all.
-func (j judgement) findValueFields() (func(field) bool, error) {
+func (cr checkedRun) findValueFields() (func(field) bool, error) {
 	type holding struct{ holder, number string }
 	kept, received := map[holding]bool{}, map[holding]bool{}
 	wasRead := map[string]bool{}
-	for _, op := range slices.Backward(j.history.Ops) {
+	for _, op := range slices.Backward(cr.history.Ops) {
 		if node := string(op.Node); op.In.F == history.Read && op.Outcome == history.OK && !wasRead[node] {
 			wasRead[node] = true
 			for element := range op.Out.Value.Elements() {
@@ -60,7 +60,7 @@ func (j judgement) findValueFields() (func(field) bool, error) {
 			received[at] = true
 		})
 	}
-	anyWon, err := readRequired(pathOf(j.dir, journalFile), func(r io.Reader) (anyWon bool, err error) {
+	anyWon, err := readRequired(pathOf(cr.dir, journalFile), func(r io.Reader) (anyWon bool, err error) {
 		// The journal is in the order of arrival.
 		err = network.ReadJournal(r, func(time.Duration, []byte) bool { return true }, count)
 		for _, balance := range votes {

@@ -14,7 +14,7 @@ import (
 )
 
 // OpenPlan is like [Open], for the recording of a failed plan. The caller has read the plan, and has chosen the nodes
-// that run it. Only [Session.Trial] applies to such a session. o needs only its Version and Aside.
+// that run it. Only [Session.CheckFix] applies to such a session. o needs only its Version and Aside.
 func OpenPlan(
 	r *recording.Recording, failed simulation.Failure, w workloads.Workload, nodes simulation.Options, o Options,
 ) *Session {
@@ -67,7 +67,7 @@ func resultOfPlan(p simulation.Plan, o simulation.Outcome) harness.Result {
 		verdict.Status = checker.Invalid
 		return harness.Result{Checks: verdict, Failures: o.Failures()}
 	case len(p.Operations) > 0 && o.Counts.OK == 0:
-		verdict = checker.Verdict{Kind: checker.ThinEvidence, Reason: "no operation succeeded"}
+		verdict = checker.Verdict{Kind: checker.InsufficientCoverage, Reason: "no operation succeeded"}
 	default:
 		verdict.Status = checker.Valid
 	}

@@ -40,7 +40,7 @@ func recordRun(ctx context.Context, t require.TestingT, store string, args []str
 	require.NoError(t, err)
 	defer runner.Close()
 
-	run, err := runner.Run(ctx, prepared.Spec(), experiment.Silent{})
+	run, err := runner.Run(ctx, prepared.Spec(), experiment.NopObserver{})
 	require.NoError(t, err)
 	return run.Dir
 }
@@ -49,7 +49,7 @@ func recordRun(ctx context.Context, t require.TestingT, store string, args []str
 func requireExactReplay(ctx context.Context, t require.TestingT, store string, dir harness.Dir) harness.Dir {
 	r, err := recording.Open(string(dir), runsetup.Options{})
 	require.NoError(t, err)
-	s, err := Open(ctx, r, Options{Options: experiment.Options{Store: store, Judge: notJudged, Progress: func(string) {}}})
+	s, err := Open(ctx, r, Options{Options: experiment.Options{Store: store, Check: notJudged, Progress: func(string) {}}})
 	require.NoError(t, err)
 	defer s.Close()
 

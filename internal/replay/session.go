@@ -33,8 +33,8 @@ type Options struct {
 	experiment.Options
 	// Aside receives the lines that only explain a wait or a difference. If it is nil, Progress does.
 	Aside func(line string)
-	// JudgeBranch is that of [simrunner.Options].
-	JudgeBranch experiment.Judge
+	// CheckBranch is that of [simrunner.Options].
+	CheckBranch experiment.CheckFunc
 	// Jobs is how many runs of a simulated Go store go on at once. Other runs take turns.
 	Jobs int
 }
@@ -58,7 +58,7 @@ type Session struct {
 	live      *runsetup.LiveRunner // of real nodes
 	violation reproduce.Violation  // of a run on real nodes
 
-	bug           string // see [proof.Trial.Bug]
+	bug           string // see [proof.FixCheck.Bug]
 	hasUserNode   bool   // the recording is a plan, and runs on a user's node
 	hasOtherRules bool   // the recording is a plan; see simulation.Plan.HasOtherRules
 }
@@ -110,7 +110,7 @@ func (s *Session) openSimulated(ctx context.Context) (err error) {
 	}
 
 	options := simrunner.Options{
-		Options: s.options.Options, JudgeBranch: s.options.JudgeBranch, Cover: record.Cover,
+		Options: s.options.Options, CheckBranch: s.options.CheckBranch, Cover: record.Cover,
 		IsCrossChecked: r.Result().NodeFailed(),
 	}
 	options.Progress = s.options.Aside

@@ -142,11 +142,11 @@ func (s *Store) serveIndex(w http.ResponseWriter, r *http.Request) {
 
 type runPage struct {
 	Run
-	Facts []fact
-	Files []File
-	Going bool
-	Judge string // the command that checks the run, if it has no verdict yet
-	Part  bool   // only the beginning of the history was counted
+	Facts        []fact
+	Files        []File
+	Going        bool
+	CheckCommand string // the command that checks the run, if it has no verdict yet
+	Part         bool   // only the beginning of the history was counted
 }
 
 func (s *Store) serveRun(w http.ResponseWriter, r *http.Request, run Run) {
@@ -155,7 +155,7 @@ func (s *Store) serveRun(w http.ResponseWriter, r *http.Request, run Run) {
 		all := false
 		run.Result, all = s.countHistory(r.Context(), run)
 		p.Part = !all
-		p.Judge = cmdline.Senkei("check", path.Join(s.root.Name(), run.Path)).String()
+		p.CheckCommand = cmdline.Senkei("check", path.Join(s.root.Name(), run.Path)).String()
 	}
 	files, err := s.Files(run)
 	if err != nil {

@@ -66,7 +66,7 @@ func (s *simulatedShrinker) repeat(ctx context.Context, recorded *experiment.Run
 	switch {
 	case err != nil:
 		return err
-	case again.HasOverstayed():
+	case again.TimedOut():
 		return usage.Errorf("the time is too short to repeat the run once; raise --budget")
 	case again.StartErr != nil:
 		return again.StartErr
@@ -241,7 +241,7 @@ func (s *simulatedShrinker) failsAlike(run *experiment.Run) (signature.Signature
 	isExplained := run.Result.Signature == f.Signature
 
 	// A run that was cut short does not repeat.
-	return f.Signature, likeness == experiment.SameOrGraver && (isExplained || !wasExplained) && !run.HasOverstayed()
+	return f.Signature, likeness == experiment.SameOrGraver && (isExplained || !wasExplained) && !run.TimedOut()
 }
 
 // accept makes run the best one. found is the target as it has it.

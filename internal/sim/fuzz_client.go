@@ -113,7 +113,7 @@ func (f *fuzzClient) sendRequest() {
 		r.Command = f.nextCommand(&d)
 		answer = func(a reply) { f.handleWriteReply(nth, r.Command, a) }
 	}
-	w.deliverRequest(s, &referenceRequest{program: f.program, request: r, floor: f.program.ledger.Floor()}, answer)
+	w.deliverRequest(s, &referenceRequest{program: f.program, request: r, floor: f.program.checker.Floor()}, answer)
 }
 
 // nextCommand returns the command to send next, which is normally a new random one. However, if sessions are

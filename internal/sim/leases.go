@@ -37,7 +37,7 @@ func (p *referenceProgram) trackLeases(s *server, c *kv.Change) {
 	l.applied = c.Applied
 	for key, item := range c.Items {
 		held, known := l.byKey[key]
-		if known && item == nil && p.ledger.Expired() == c.Applied {
+		if known && item == nil && p.checker.Expired() == c.Applied {
 			if passed := w.now - held.startedAt; passed < w.minTrueDuration(held.ttl) &&
 				w.clocksSteadySince(held.startedAt) {
 				w.warn(leaseRuleKey, s.id, fmt.Sprintf(

@@ -96,7 +96,7 @@ func (w *World) Replace(_ context.Context, nodes ...history.NodeID) error {
 		}
 		w.crash(old, true)
 		old.wiped = true
-		w.program.(*referenceProgram).ledger.Wiped(old.id)
+		w.program.(*referenceProgram).checker.Wiped(old.id)
 		w.trace.recordMoment(w.now, old, "fault", "is gone with its disk")
 		s := w.addServerToSlot(old.slot, w.nextServerID(old.slot))
 		if err := w.start(s); err != nil {

@@ -39,30 +39,30 @@ func (f *linkFaults) measure(t cluster.LinkTest) cluster.LinkResult {
 		traffic = *f.shape
 	}
 	share := func(percent int) int { return (t.Packets*percent + 99) / 100 }
-	result.Heard = t.Packets - share(traffic.Loss)
+	result.Received = t.Packets - share(traffic.Loss)
 	if traffic.Flap > 0 {
-		result.Heard /= 2
+		result.Received /= 2
 	}
-	result.Twice, result.Overtaken = share(traffic.Duplicate), share(traffic.Reorder)
+	result.Duplicates, result.Overtaken = share(traffic.Duplicate), share(traffic.Reorder)
 	result.Delay, result.Rate = traffic.Delay+traffic.Jitter/2, traffic.Bandwidth
 	return result
 }
 
 // Inspect returns a node's run state, incarnation and CPU limit.
-func (w *World) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
+func (w *World) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
 	st := w.slot(n)
 	if st == nil {
-		return cluster.Condition{}, fmt.Errorf("%q is not a node of this cluster", n)
+		return cluster.NodeState{}, fmt.Errorf("%q is not a node of this cluster", n)
 	}
-	c := cluster.Condition{
-		Motion: cluster.Running, Lives: fmt.Sprintf("%s life %d", st.server.id, st.server.epoch),
+	c := cluster.NodeState{
+		State: cluster.Running, Lives: fmt.Sprintf("%s life %d", st.server.id, st.server.epoch),
 		Limits: cluster.Limits{CPU: st.server.cpuPercent},
 	}
 	switch {
 	case st.server.process == nil:
-		c.Motion = cluster.Stopped
+		c.State = cluster.Stopped
 	case st.server.paused:
-		c.Motion = cluster.Frozen
+		c.State = cluster.Frozen
 	}
 	return c, nil
 }

@@ -20,10 +20,10 @@ import (
 //
 // Each incarnation's seed is drawn from the run's seed. Saved failures depend on that draw; see random.go.
 
-// referenceProgram is the program that runs Senkei's own node. Its invariants.Ledger checks every step of every server.
+// referenceProgram is the program that runs Senkei's own node. Its invariants.Checker checks every step of every server.
 type referenceProgram struct {
 	w        *World
-	ledger   *invariants.Ledger
+	checker  *invariants.Checker
 	founding raft.Configuration
 
 	latestLedTerm uint64 // the highest term that has had a leader; kept only with read leases
@@ -36,7 +36,7 @@ func newReferenceProgram(w *World) *referenceProgram {
 	}
 	founding := raft.NewConfiguration(founders...)
 	return &referenceProgram{
-		w: w, ledger: invariants.New(founding, w.opts.Replica.SnapshotMargin, w.opts.Replica.Bounds),
+		w: w, checker: invariants.New(founding, w.opts.Replica.SnapshotMargin, w.opts.Replica.Bounds),
 		founding: founding,
 	}
 }
@@ -65,7 +65,7 @@ func (p *referenceProgram) start(s *server, now time.Duration) (incarnation, err
 		return nil, err
 	}
 	s.status, s.timers = r.Status(), livenessTimers{clockAtTick: now, maxClock: now, maxClockAtTick: now}
-	p.ledger.Started(s.id, found, disk)
+	p.checker.Started(s.id, found, disk)
 	return &referenceIncarnation{
 		program: p, server: s, replica: r, checker: steps.New(cfg, found, r, &s.status, now),
 		view: replica.View{Vote: found.Hard.Vote},
@@ -73,7 +73,7 @@ func (p *referenceProgram) start(s *server, now time.Duration) (incarnation, err
 }
 
 func (p *referenceProgram) violation() *Finding {
-	v := p.ledger.Broken()
+	v := p.checker.Broken()
 	if v == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ type referenceIncarnation struct {
 	program       *referenceProgram
 	server        *server
 	replica       *replica.Replica
-	checker       *steps.Judge
+	checker       *steps.Checker
 	inputs        []replica.Input // inputs of the current step
 	checkerInputs []steps.Input   // the same inputs, in the form that package steps takes
 	effects       []replica.Effect
@@ -139,7 +139,7 @@ func (r *referenceIncarnation) step(now time.Duration, inputs []input) {
 		s.progressedAt = w.now
 	}
 	r.replica.Look(&r.view)
-	r.program.ledger.Stepped(s.id, r.effects, s.status, r.view.Entries)
+	r.program.checker.Stepped(s.id, r.effects, s.status, r.view.Entries)
 	r.checkStep(now)
 	if w.isChecking() && w.opts.Replica.Lease > 0 {
 		r.checkReadLease(now, inputs, hard)
@@ -155,17 +155,17 @@ func (r *referenceIncarnation) step(now time.Duration, inputs []input) {
 //
 // Violations that stop the checks are handled by World.collectFinding instead.
 func (r *referenceIncarnation) checkStep(now time.Duration) {
-	w, ledger := r.program.w, r.program.ledger
-	if !w.isChecking() || ledger.Broken() != nil {
+	w, checker := r.program.w, r.program.checker
+	if !w.isChecking() || checker.Broken() != nil {
 		return
 	}
-	if v := ledger.Slight(); v != nil && w.warning == nil {
+	if v := checker.Slight(); v != nil && w.warning == nil {
 		w.warn(classOf(v), v.Server, v.Text)
 	}
 	if w.difference != nil || !w.opts.Rules.Selects(Design) {
 		return
 	}
-	if v := ledger.Difference(); v != nil {
+	if v := checker.Difference(); v != nil {
 		w.warn(classOf(v), v.Server, v.Text)
 	} else if b := r.checker.Stepped(now, r.checkerInputs, r.effects, &r.server.status); b != nil {
 		w.warn(b.Rule, r.server.id, b.Text)
@@ -229,7 +229,7 @@ func (r *referenceIncarnation) applyEffect(e replica.Effect) {
 
 func (r *referenceIncarnation) internalState() replica.Inside { return r.replica.Inside() }
 
-func (r *referenceIncarnation) end() { r.program.ledger.Stopped(r.server.id) }
+func (r *referenceIncarnation) end() { r.program.checker.Stopped(r.server.id) }
 
 // referenceRequest is a request to Senkei's own Raft implementation. It comes from one of the workload's
 // clients, from an extra client that sends random requests (see Visitors), or from an administrator.
@@ -243,7 +243,7 @@ type referenceRequest struct {
 }
 
 func (p *referenceProgram) firstRequest(process history.Process, in history.Input) (clientRequest, error) {
-	q := &referenceRequest{program: p, floor: p.ledger.Floor(), process: process}
+	q := &referenceRequest{program: p, floor: p.checker.Floor(), process: process}
 	step, err := reference.Begin(cmp.Or(p.w.opts.Object, history.OnRegister), in)
 	if err != nil {
 		return nil, err
@@ -286,7 +286,7 @@ func (request *referenceRequest) build(s *server, id uint64) any {
 	if request.malformed {
 		return malformedRequest(r)
 	}
-	request.program.ledger.Requested(s.id, r, request.floor)
+	request.program.checker.Requested(s.id, r, request.floor)
 	return r
 }
 

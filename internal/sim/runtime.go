@@ -107,7 +107,7 @@ func (w *World) Status(_ context.Context, n history.NodeID) (cluster.Status, err
 	}
 	s := st.server.status
 	status := cluster.Status{
-		Node: n, Leader: w.nodeOf(s.Leader), Term: s.Term, Leads: s.Role == raft.Leader,
+		Node: n, Leader: w.nodeOf(s.Leader), Term: s.Term, IsLeader: s.Role == raft.Leader,
 		Candidate: s.Role == raft.Candidate, First: s.FirstIndex, LastTerm: s.LastTerm,
 		Commit: s.Commit, Applied: s.Applied, Last: s.LastIndex, State: strconv.FormatUint(s.StateHash, 16),
 		Configuration: s.ConfigurationIndex, Snapshots: s.SnapshotsInstalled,

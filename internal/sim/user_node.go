@@ -26,7 +26,7 @@ type userProgram struct {
 	newNode machine.New
 	members userMembers
 	steps   int // events handled so far, by all nodes together
-	checker *rules.Judge
+	checker *rules.Checker
 	finding *Finding
 	// needsDisk turns on the check that nodes save their term and vote. It is set once any node writes to its
 	// disk or restarts. It starts off false because early exercises in Senkei's Raft course (docs/course) use
@@ -144,7 +144,7 @@ func (u *userIncarnation) step(now time.Duration, inputs []input) {
 func (u *userIncarnation) checkRules(now time.Duration, e machine.Event, a machine.Answer) {
 	p, id := u.program, string(u.server.id)
 	if a.Status != nil {
-		p.checker.Told(id, a.Status)
+		p.checker.ObserveStatus(id, a.Status)
 	}
 	for _, m := range a.Send {
 		p.checker.Sent(id, m, func() *machine.Status { return u.statusAfterRestart(now, m) })
@@ -316,7 +316,7 @@ func (u userRequest) begin() {}
 
 func (u userRequest) build(_ *server, id uint64) any { return machine.Request{ID: id, Input: u.in} }
 
-func (u userRequest) isRetrySafe() bool { return u.in.F.Looks() }
+func (u userRequest) isRetrySafe() bool { return u.in.F.IsRead() }
 
 func (u userRequest) after(r reply) (clientRequest, history.Output, error) {
 	return nil, r.output, nil

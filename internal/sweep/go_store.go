@@ -22,7 +22,7 @@ func (c Config) RunGoStore(
 	return w.Run(ctx, loop, sys, func(r *seedsearch.SeedRun) error {
 		result := goStoreResult(r)
 		var saveErr error
-		if result.Class != "" && result.Class != ClassStarved && examples.Admit(c.Known, result.Failures, c.KeepMax) {
+		if result.Class != "" && result.Class != ClassInconclusive && examples.Admit(c.Known, result.Failures, c.KeepMax) {
 			err := loop.Runner.Keep(ctx, r.Run)
 			result = goStoreResult(r) // keeping a run reviews it, which may change its result
 			saveErr = result.noteSaveError(err)
@@ -59,8 +59,8 @@ func goStoreResult(r *seedsearch.SeedRun) SeedResult {
 		return result
 	case tally.Violated:
 		result.Class = tally.ViolatedProperty(r.Result.Checks)
-	case tally.Starved:
-		result.Class = ClassStarved
+	case tally.Inconclusive:
+		result.Class = ClassInconclusive
 	default:
 		result.Class = simulation.ClassUnknown
 	}

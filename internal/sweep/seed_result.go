@@ -33,16 +33,16 @@ type SeedResult struct {
 	Ended *WorkerTotals `json:"ended,omitempty"`
 }
 
-// ClassStarved is the class of a run whose outcome is [tally.Starved].
-const ClassStarved = "too little evidence"
+// ClassInconclusive is the class of a run whose outcome is [tally.Inconclusive].
+const ClassInconclusive = "too little evidence"
 
 // Outcome returns the run's contribution to the sweep's verdict.
 func (r SeedResult) Outcome() tally.Outcome {
 	switch r.Class {
 	case "":
 		return tally.Passed
-	case ClassStarved:
-		return tally.Starved
+	case ClassInconclusive:
+		return tally.Inconclusive
 	case simulation.ClassUnknown:
 		return tally.Undecided
 	default:

@@ -254,8 +254,8 @@ func (in *investigation) describeRise(shares []diagnosis.Share) (sentences []str
 }
 
 // faultsBegun returns the faults that had begun when the failure became certain.
-func (in *investigation) faultsBegun() []history.Span {
-	return slices.DeleteFunc(slices.Clone(in.faults), func(f history.Span) bool { return f.Start > in.moment() })
+func (in *investigation) faultsBegun() []history.FaultInterval {
+	return slices.DeleteFunc(slices.Clone(in.faults), func(f history.FaultInterval) bool { return f.Start > in.moment() })
 }
 
 func (in *investigation) faultEvidence() evidence {

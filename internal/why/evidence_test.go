@@ -128,7 +128,7 @@ func TestTheReplayOfAHangOutlastsOnlyTheFaultsAtItsBeginning(t *testing.T) {
 	s.hang()
 	require.Equal(t, 4*time.Second+hangTime, s.replayEnd())
 
-	s.faults = []history.Span{{Start: 4010 * ms, End: 9 * time.Second}, {Start: 20 * time.Second, End: 30 * time.Second}}
+	s.faults = []history.FaultInterval{{Start: 4010 * ms, End: 9 * time.Second}, {Start: 20 * time.Second, End: 30 * time.Second}}
 	require.Equal(t, 9*time.Second+hangTime, s.replayEnd())
 }
 
@@ -172,7 +172,7 @@ func TestADeathDoesNotLeadIfTheVerdictIsAboutARead(t *testing.T) {
 
 func TestAfterKillsTheNodeThatAnsweredWronglyComesFirst(t *testing.T) {
 	s := newScene()
-	s.faults = []history.Span{{Start: 3 * time.Second, SeenAt: 3 * time.Second}}
+	s.faults = []history.FaultInterval{{Start: 3 * time.Second, SeenAt: 3 * time.Second}}
 	for _, node := range []string{"n1", "n2", "n3"} {
 		s.add(trace.Event{Kind: trace.Write, Node: node, At: 2990 * ms, Path: "state", Stack: s.stack("running", node)})
 		s.add(trace.Event{Kind: trace.Kill, Node: node, At: 3 * time.Second})

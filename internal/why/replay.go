@@ -76,7 +76,7 @@ func (in *investigation) extendReplay(ctx context.Context, took time.Duration) e
 // checkRepeated returns [ErrDiffers] unless r has repeated the run. endAt is as in [trace.Probe].
 func (in *investigation) checkRepeated(r *experiment.Run, endAt time.Duration) error {
 	switch {
-	case r.HasOverstayed():
+	case r.TimedOut():
 		return experiment.ErrOutOfTime
 	case r.Digest == in.run.Digest:
 		return nil

@@ -154,7 +154,7 @@ func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int
 	err := in.loop.Each(ctx, continuations, func(r *experiment.Run) error {
 		defer r.Discard()
 		in.runs++
-		if r.HasOverstayed() {
+		if r.TimedOut() {
 			return experiment.ErrOutOfTime
 		}
 		in.others = in.others.With(r.Result.Failures.Beyond(in.run.Result.Failures)...)
@@ -163,7 +163,7 @@ func (in *investigation) branch(ctx context.Context, s diagnosis.Share, runs int
 		switch outcome := tally.OutcomeOf(r.Result.Checks); {
 		case in.failure.IsIn(r, experiment.SameSymptom):
 			s.Failed++
-		case outcome == tally.Passed, outcome == tally.Starved: // it starves for lack of its faults
+		case outcome == tally.Passed, outcome == tally.Inconclusive: // it is inconclusive for lack of its faults
 			s.Passed++
 		default:
 			s.Other++

@@ -37,7 +37,7 @@ type investigation struct {
 	run     *experiment.Run
 	failure experiment.Target
 	ops     []history.Op
-	faults  []history.Span
+	faults  []history.FaultInterval
 	facts   facts.Facts
 	// read is the operation that showed the failure, and write the one that it missed. Either may be nil.
 	read, write *history.Op
@@ -74,7 +74,7 @@ func Diagnose(
 
 	again, err := loop.Repeat(ctx, recorded)
 	switch {
-	case isCutShort(ctx, err), err == nil && again.HasOverstayed():
+	case isCutShort(ctx, err), err == nil && again.TimedOut():
 		return recorded, d, ErrUnfinished
 	case err != nil:
 		return recorded, d, err

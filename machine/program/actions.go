@@ -155,7 +155,7 @@ func (a action) validateResult(f history.Func) error {
 	switch {
 	case a.Refused.Value != "" || a.Unknown.Value != "" || a.Value.Present:
 		return nil
-	case f.Tells():
+	case f.RequiresResult():
 		return fmt.Errorf(`replies to a %s without a "value": write null if it found nothing`, f)
 	case f == history.CAS && !a.Swapped.Value:
 		return errors.New(

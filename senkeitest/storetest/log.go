@@ -17,7 +17,7 @@ import (
 
 // testLog passes a run's warnings and progress to the log of a test.
 type testLog struct {
-	experiment.Silent
+	experiment.NopObserver
 	t testing.TB
 }
 

@@ -81,14 +81,14 @@ func playScenario(t testing.TB, file string, set []string, store string) (*proof
 		return nil, errors.New("it is no scenario; write one with `senkei replay RUN --save FILE`")
 	}
 
-	options := experiment.Options{Store: store, Judge: newSettings(nil).judge, Progress: testLog{t: t}.Startup}
+	options := experiment.Options{Store: store, Check: newSettings(nil).check, Progress: testLog{t: t}.Startup}
 	session, err := replay.Open(ctx, run, replay.Options{Options: options, Jobs: runtime.GOMAXPROCS(0)})
 	if err != nil {
 		return nil, err
 	}
 	defer session.Close()
 
-	trial, err := session.Trial(ctx, replay.TrialOptions{Budget: budgetOf(t)})
+	trial, err := session.CheckFix(ctx, replay.FixCheckOptions{Budget: budgetOf(t)})
 	if err != nil {
 		return nil, err
 	}

@@ -131,7 +131,7 @@ func (s *settings) withStore(execute func(store string) (harness.Result, error))
 // execute records and judges the run.
 func (s *settings) execute(t testing.TB, r *runcommand.Prepared, store string) (harness.Result, error) {
 	ctx, log := t.Context(), testLog{t: t}
-	runner, err := r.NewRunner(ctx, store, log, s.judge)
+	runner, err := r.NewRunner(ctx, store, log, s.check)
 	if err != nil {
 		return harness.Result{}, err
 	}
@@ -142,16 +142,16 @@ func (s *settings) execute(t testing.TB, r *runcommand.Prepared, store string) (
 		return harness.Result{}, err
 	}
 
-	run.Result, err = s.judge(ctx, run.Dir)
+	run.Result, err = s.check(ctx, run.Dir)
 	if err == nil {
 		err = runner.Keep(ctx, run)
 	}
 	return run.Result, err
 }
 
-func (s *settings) judge(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+func (s *settings) check(ctx context.Context, dir harness.Dir) (harness.Result, error) {
 	ctx, cancel := parallel.WithTimeLimit(ctx, s.checkTime)
 	defer cancel()
 	limits := checker.Limits{MemoryBytes: int64(s.memoryMiB) << 20}
-	return runcommand.Judge(ctx, dir, "", verdict.Options{Limits: limits})
+	return runcommand.Check(ctx, dir, "", verdict.Options{Limits: limits})
 }

@@ -11,7 +11,7 @@ type Answer uint8
 
 const (
 	Undecided Answer = iota // the search has not finished
-	Silent                  // the engine finished without an answer
+	GaveUp                  // the engine finished without an answer
 	OutOfTime
 	OutOfMemory
 	Illegal

@@ -10,11 +10,11 @@ import (
 type Object interface {
 	// Kind classifies an operation. See model.KindOf.
 	Kind(op *history.Op) model.Kind
-	// Knows reports whether ops can be treated as plain reads, writes and compare-and-sets of a register. The
+	// Supports reports whether ops can be treated as plain reads, writes and compare-and-sets of a register. The
 	// model must be a model.Cell, and must be able to name the exact values that each operation finds and
 	// stores. It can do so for write(5), for example, but not for append("b"), whose result depends on the old
 	// value.
-	Knows(ops []history.Op) bool
+	Supports(ops []history.Op) bool
 	// Prepared returns the object with its model specialized for ops. See model.Prepared.
 	Prepared(ops []history.Op) Object
 	// Allows reports whether the model accepts the operations at the given indices, in that order.
@@ -37,7 +37,7 @@ type object[S comparable] struct {
 
 func (o object[S]) Kind(op *history.Op) model.Kind { return o.kind(op) }
 
-func (o object[S]) Knows(ops []history.Op) bool { return model.Knows(o.cell, ops) }
+func (o object[S]) Supports(ops []history.Op) bool { return model.Supports(o.cell, ops) }
 
 func (o object[S]) Prepared(ops []history.Op) Object {
 	if model.HintsOf(o.model).Prepare == nil {

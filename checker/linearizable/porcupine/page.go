@@ -38,7 +38,7 @@ type box struct {
 const faultColor = "#f3e2a0"
 
 // newPage lays out ops with the faults of their time. v may be nil.
-func newPage(ops []history.Op, faults []history.Span, v *Violation) *page {
+func newPage(ops []history.Op, faults []history.FaultInterval, v *Violation) *page {
 	p := &page{Rows: []string{""}}
 	drawn := ops
 	if v != nil {
@@ -59,7 +59,7 @@ func newPage(ops []history.Op, faults []history.Span, v *Violation) *page {
 		if !model.IsStep(op) {
 			if rows[op.Process] == 0 {
 				rows[op.Process] = len(p.Rows)
-				p.Rows = append(p.Rows, op.Who())
+				p.Rows = append(p.Rows, op.ClientName())
 			}
 			row = rows[op.Process]
 		}
@@ -82,7 +82,7 @@ func newPage(ops []history.Op, faults []history.Span, v *Violation) *page {
 }
 
 // addFaults adds the part of each fault between two positions. Each kind has a row, or several if its faults overlap.
-func (p *page) addFaults(faults []history.Span, first, end int) {
+func (p *page) addFaults(faults []history.FaultInterval, first, end int) {
 	busyUntil := map[string]int{} // by the name of a row
 	for _, s := range faults {
 		row := s.Kind

@@ -53,7 +53,7 @@ func withoutImpliedReads(ops []history.Op) []history.Op {
 			if begin, ok := beginsLast[value]; !ok || op.Invoke > begin {
 				beginsLast[value] = op.Invoke
 			}
-		case op.Outcome != history.Failed && !op.Looked():
+		case op.Outcome != history.Failed && !op.WasReadOnly():
 			stores[op.In.Value]++
 		}
 	}
@@ -68,5 +68,5 @@ func withoutImpliedReads(ops []history.Op) []history.Op {
 // out a compare-and-set that was refused although it found the value that it expected, which is never legal.
 func isPlainRead(op history.Op) bool {
 	wasWronglyRefused := op.In.F == history.CAS && op.In.Expect == op.Out.Value
-	return op.Outcome == history.OK && op.Looked() && !wasWronglyRefused
+	return op.Outcome == history.OK && op.WasReadOnly() && !wasWronglyRefused
 }

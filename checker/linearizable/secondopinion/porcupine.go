@@ -105,7 +105,7 @@ func (c counterpart) CheckKey(ctx context.Context, key string, h history.History
 		v.Status, v.Reason = checker.Invalid, "Porcupine found no legal order"
 		v.Kind = checker.NotLinearizable
 	default:
-		v.Summary, v.Reason = checker.NothingProved, "Porcupine did not finish"
+		v.Summary, v.Reason = checker.SummaryUnknown, "Porcupine did not finish"
 	}
 	return v
 }

@@ -29,7 +29,7 @@ func BenchmarkMillion(b *testing.B) {
 			if lists && l == isolation.Causal {
 				continue
 			}
-			c := e.Certify(b.Context(), e.Judge(b.Context(), l))
+			c := e.Certify(b.Context(), e.CheckLevels(b.Context(), l))
 			var file bytes.Buffer
 			require.NoError(b, certificate.EncodeTransactions(&file, c))
 			b.Run(map[bool]string{true: "lists/", false: "registers/"}[lists]+string(l), func(b *testing.B) {

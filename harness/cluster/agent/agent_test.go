@@ -56,7 +56,7 @@ func (l loopback) Send(s Send) error {
 }
 
 func (l loopback) Heard(_ context.Context, h Hear) (cluster.LinkResult, error) {
-	return cluster.LinkResult{Sent: h.Packets, Heard: l.sent[h.Session]}, nil
+	return cluster.LinkResult{Sent: h.Packets, Received: l.sent[h.Session]}, nil
 }
 
 func (l loopback) Dial(_ context.Context, d Dial) (cluster.LinkResult, error) {
@@ -121,7 +121,7 @@ func TestLinkTestReportsReceivedPackets(t *testing.T) {
 	require.NoError(t, c.Send(ctx, Send{To: netip.MustParseAddr("10.0.0.2"), Session: 5, Packets: 3, Bytes: 64}))
 	heard, err := c.Heard(ctx, Hear{Session: 5, Packets: 4})
 	require.NoError(t, err)
-	require.Equal(t, cluster.LinkResult{Sent: 4, Heard: 3}, heard)
+	require.Equal(t, cluster.LinkResult{Sent: 4, Received: 3}, heard)
 	dialled, err := c.Dial(ctx, Dial{To: netip.MustParseAddr("127.0.0.1")})
 	require.NoError(t, err)
 	require.Equal(t, cluster.LinkResult{Sent: 1, Reset: true}, dialled)

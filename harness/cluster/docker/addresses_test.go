@@ -74,6 +74,6 @@ func TestNamesClientsAndCutsFollowSwappedAddresses(t *testing.T) {
 	results, err := c.TestLinks(ctx, cut, cluster.LinkTest{Packets: 3, Bytes: 64, Wait: 200 * time.Millisecond})
 	require.NoError(t, err)
 	for _, r := range results {
-		require.Zero(t, r.Heard, r.Link)
+		require.Zero(t, r.Received, r.Link)
 	}
 }

@@ -203,7 +203,7 @@ func testHeal(t *testing.T, r *runs, living *Cluster) {
 
 	heal := func() string {
 		var removed []string
-		_, err := Heal(t.Context(), &owner.Judge{
+		_, err := Heal(t.Context(), &owner.Reaper{
 			Scope: func(run string) bool { return strings.HasPrefix(run, r.prefix) },
 		}, func(line string) { removed = append(removed, line) })
 		require.NoError(t, err)

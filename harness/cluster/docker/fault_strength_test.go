@@ -51,8 +51,8 @@ func TestFaultStrengthAndScopeSurviveRestart(t *testing.T) {
 				switch {
 				case traffic.Loss > 0:
 					of, beside := measure(t, 4000, 64, time.Second) // a burst could overflow the receiver's buffer
-					require.InDelta(t, 3600, of.Heard, 250)
-					require.Greater(t, beside.Heard, 3900)
+					require.InDelta(t, 3600, of.Received, 250)
+					require.Greater(t, beside.Received, 3900)
 				case traffic.Delay > 0:
 					of, beside := measure(t, 51, 64, time.Second)
 					require.Greater(t, of.Delay, traffic.Delay)

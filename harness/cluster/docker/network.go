@@ -167,7 +167,7 @@ func (c *Cluster) TestLinks(
 		// The receiver counts corrupted packets from all senders together, so the count may be too high for
 		// this link. A corrupted packet is never delivered, so cap the count at the number of packets that
 		// went missing on this link.
-		result.Corrupted = min(result.Corrupted, result.Sent-result.Heard)
+		result.Corrupted = min(result.Corrupted, result.Sent-result.Received)
 		return result, nil
 	})
 }
@@ -189,12 +189,12 @@ func testLink(ctx context.Context, from, to *node, session uint64, t cluster.Lin
 }
 
 // Inspect reports the node's state as the daemon sees it.
-func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.Condition, error) {
+func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.NodeState, error) {
 	n := c.nodes[id]
 	if n == nil {
-		return cluster.Condition{}, fmt.Errorf("%q is not a node of this cluster", id)
+		return cluster.NodeState{}, fmt.Errorf("%q is not a node of this cluster", id)
 	}
-	var condition cluster.Condition
+	var condition cluster.NodeState
 	running, frozen, stopped := 0, 0, 0
 	for _, p := range n.programs {
 		info, err := c.cli.ContainerInspect(ctx, p.container)
@@ -219,7 +219,7 @@ func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.Condi
 		}
 		condition.Lives += fmt.Sprintf("%.12s since %s ", info.ID, info.State.StartedAt)
 	}
-	condition.Motion = live.Motion(running, frozen, stopped)
+	condition.State = live.CombinedState(running, frozen, stopped)
 	var err error
 	condition.Place, err = c.networkIdentity(ctx, n)
 	return condition, err

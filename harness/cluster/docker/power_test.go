@@ -62,7 +62,7 @@ func TestANodeWithoutPowerIsSilentUntilItIsBack(t *testing.T) {
 	for _, connect := range []bool{false, true} {
 		results, err := c.TestLinks(ctx, links, cluster.LinkTest{Packets: 1, Bytes: 64, Connect: connect, Wait: time.Minute})
 		require.NoError(t, err)
-		require.Equal(t, 2, results[0].Heard+results[1].Heard, "the links themselves are whole")
+		require.Equal(t, 2, results[0].Received+results[1].Received, "the links themselves are whole")
 	}
 
 	require.NoError(t, c.Restart(ctx, "n1"))

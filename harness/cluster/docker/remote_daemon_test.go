@@ -68,7 +68,7 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 		"12@0b5e8ba2-0000-4000-8000-000000000000.4026531836:77",
 	} {
 		daemon.labels = map[string]string{dockerapi.RunLabel: "theirs", dockerapi.OwnerLabel: far}
-		judge := &owner.Judge{Scope: func(string) bool { return true }}
+		judge := &owner.Reaper{Scope: func(string) bool { return true }}
 		removed, err := Heal(t.Context(), judge, func(line string) { t.Error(line) })
 		require.NoError(t, err)
 		require.Zero(t, removed)
@@ -77,7 +77,7 @@ func TestHealLeavesTheRunsOfOtherMachinesThatShareTheDaemon(t *testing.T) {
 		golden.Says(t, fmt.Sprint("case ", i, ": ", judge.Spared()[0].Why))
 	}
 	daemon.labels[dockerapi.OwnerLabel] = deadOwner()
-	removed, err := Heal(t.Context(), &owner.Judge{Scope: func(string) bool { return true }}, func(string) {})
+	removed, err := Heal(t.Context(), &owner.Reaper{Scope: func(string) bool { return true }}, func(string) {})
 	require.NoError(t, err)
 	require.Equal(t, 3, removed)
 	require.EqualValues(t, 3, daemon.removed.Load())

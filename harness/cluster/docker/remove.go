@@ -21,11 +21,11 @@ import (
 )
 
 // Heal is the Docker part of the cleanup command, "senkei heal". It removes the containers, networks, volumes and
-// private images that earlier runs left behind. The owner.Judge decides which runs are over.
+// private images that earlier runs left behind. The owner.Reaper decides which runs are over.
 //
 // Heal logs each removal, and returns the number of resources removed. It ignores resources that lack Senkei's
 // owner label, such as containers that the user started from a compose file.
-func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error) {
+func Heal(ctx context.Context, judge *owner.Reaper, log func(string)) (int, error) {
 	cli, err := dockerapi.Connect()
 	if err != nil {
 		return 0, err

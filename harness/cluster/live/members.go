@@ -123,7 +123,7 @@ func (o observer) committedLeader(ctx context.Context) (cluster.Status, error) {
 	})
 	var leader cluster.Status
 	for _, status := range all {
-		if status.Leads && status.Term > leader.Term {
+		if status.IsLeader && status.Term > leader.Term {
 			leader = status
 		}
 	}

@@ -64,7 +64,7 @@ func (system *membershipSystem) Status(_ context.Context, at cluster.Node) (clus
 	if n != system.leader || system.lost {
 		return cluster.Status{Node: n}, errors.New("no answer")
 	}
-	s := cluster.Status{Node: n, Leader: n, Leads: true, Term: 1, Commit: system.commit, Configuration: system.index}
+	s := cluster.Status{Node: n, Leader: n, IsLeader: true, Term: 1, Commit: system.commit, Configuration: system.index}
 	for id, votes := range system.members {
 		s.Members = append(s.Members, cluster.Member{Node: id, Voter: votes})
 		if system.commit == system.index && !votes {

@@ -304,9 +304,9 @@ func Poll(ctx context.Context, within, every time.Duration, ask func(ctx context
 	}
 }
 
-// Motion sums up a node's processes in one state, given how many of them are running, are paused and have
+// CombinedState sums up a node's processes in one state, given how many of them are running, are paused and have
 // exited. If they are not all in the same state, the result is cluster.Mixed.
-func Motion(running, paused, exited int) cluster.Motion {
+func CombinedState(running, paused, exited int) cluster.ProcessState {
 	switch {
 	case paused == 0 && exited == 0:
 		return cluster.Running

@@ -95,7 +95,7 @@ func (s *Shell) reaches(ctx context.Context, from, to history.NodeID, c Observab
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(results, func(r cluster.LinkResult) bool { return r.Heard == 0 || r.Reset }) {
+	if slices.ContainsFunc(results, func(r cluster.LinkResult) bool { return r.Received == 0 || r.Reset }) {
 		return fmt.Errorf("it is cut off from %s", to)
 	}
 

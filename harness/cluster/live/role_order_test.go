@@ -39,9 +39,9 @@ func (s *tiers) Ready(_ context.Context, at cluster.Node) error {
 
 func (s *tiers) TestLinks(_ context.Context, links []cluster.Link, _ cluster.LinkTest) (all []cluster.LinkResult, _ error) {
 	for _, l := range links {
-		result := cluster.LinkResult{Sent: 1, Heard: 1}
+		result := cluster.LinkResult{Sent: 1, Received: 1}
 		if slices.Contains(s.cut, l.From) && time.Now().Before(s.until) {
-			result.Heard = 0
+			result.Received = 0
 		}
 		all = append(all, result)
 	}

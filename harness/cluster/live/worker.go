@@ -105,7 +105,7 @@ func operationTimeout(limit time.Duration, p history.Process, f history.Func) ti
 	// A node that a partition has isolated is the likeliest to return stale data, so we want many reads to reach
 	// it. But during a partition, most clients are soon stuck waiting for replies. So half of the clients give up
 	// on a read early, which frees them to send more reads.
-	if f.Looks() && p%2 == 1 {
+	if f.IsRead() && p%2 == 1 {
 		d /= 4
 	}
 	return d

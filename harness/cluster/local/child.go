@@ -55,7 +55,7 @@ func (c *Child) Kill(ctx context.Context) error {
 }
 
 // Inspect returns the child's condition. It uses the given process table to find the child's descendants.
-func (c *Child) Inspect(table processes.Table) (cluster.Condition, error) {
+func (c *Child) Inspect(table processes.Table) (cluster.NodeState, error) {
 	return conditionOf(table, []*process{c.process})
 }
 

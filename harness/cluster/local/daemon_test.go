@@ -31,10 +31,10 @@ func TestFaultsAndCloseReachADaemon(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			sys := newScript(text)
 			c, ctx := start(t, sys, "n1"), t.Context()
-			motion := func() cluster.Motion {
+			motion := func() cluster.ProcessState {
 				condition, err := c.Inspect(ctx, "n1")
 				require.NoError(t, err)
-				return condition.Motion
+				return condition.State
 			}
 			daemon, err := sys.server()
 			require.NoError(t, err)

@@ -24,13 +24,13 @@ var errNoProcess = errors.New("none of its processes runs")
 const cpuSamples = 50
 
 // Inspect reports the state of the node's processes and their descendants, as the kernel sees it.
-func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.Condition, error) {
+func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.NodeState, error) {
 	n := c.nodes[id]
 	if n == nil {
-		return cluster.Condition{}, fmt.Errorf("%q is not a node of this cluster", id)
+		return cluster.NodeState{}, fmt.Errorf("%q is not a node of this cluster", id)
 	}
 	condition, err := n.inspect()
-	if err != nil || !n.throttler.isActive() || condition.Motion == cluster.Stopped {
+	if err != nil || !n.throttler.isActive() || condition.State == cluster.Stopped {
 		return condition, err
 	}
 	all, ran := n.currentMembers(), 0
@@ -48,28 +48,28 @@ func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.Condi
 		}
 	}
 	if ran > 0 {
-		condition.Motion = cluster.Running
+		condition.State = cluster.Running
 	}
 	condition.Limits.CPU = max(1, ran*100/cpuSamples) % 100 // map 100% to 0, which means no limit
 	return condition, nil
 }
 
 // inspect returns the node's condition and version, based on a single snapshot of the process table.
-func (n *node) inspect() (cluster.Condition, error) {
+func (n *node) inspect() (cluster.NodeState, error) {
 	table, err := processes.Look()
 	if err != nil {
-		return cluster.Condition{}, err
+		return cluster.NodeState{}, err
 	}
 	condition, err := conditionOf(table, n.incarnations())
 	condition.Version = n.version(table)
 	return condition, err
 }
 
-// conditionOf combines the states of the given programs into one cluster.Condition. It sets only two fields:
-//   - Motion says whether the programs are running, paused or gone.
+// conditionOf combines the states of the given programs into one cluster.NodeState. It sets only two fields:
+//   - State says whether the programs are running, paused or gone.
 //   - Lives is a string that identifies their current processes. It changes whenever a program restarts.
-func conditionOf(table processes.Table, programs []*process) (cluster.Condition, error) {
-	var condition cluster.Condition
+func conditionOf(table processes.Table, programs []*process) (cluster.NodeState, error) {
+	var condition cluster.NodeState
 	running, frozen, stopped := 0, 0, 0
 	for _, p := range programs {
 		all := p.members(table)
@@ -89,7 +89,7 @@ func conditionOf(table processes.Table, programs []*process) (cluster.Condition,
 			still, threads, err := m.Threads()
 			switch {
 			case err != nil:
-				return cluster.Condition{}, err
+				return cluster.NodeState{}, err
 			case threads == 0: // it has just exited
 			case allStopped(still, threads):
 				frozen++
@@ -98,7 +98,7 @@ func conditionOf(table processes.Table, programs []*process) (cluster.Condition,
 			}
 		}
 	}
-	condition.Motion = live.Motion(running, frozen, stopped)
+	condition.State = live.CombinedState(running, frozen, stopped)
 	return condition, nil
 }
 

@@ -89,7 +89,7 @@ func testLink(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkRes
 		}
 	}()
 	arrivals, last := receivePackets(ctx, receiver, t, began)
-	result.Heard = len(arrivals)
+	result.Received = len(arrivals)
 	result.Reset = t.Connect && wasReset(sender, t.Wait)
 	if len(arrivals) == 0 {
 		return result, ctx.Err()

@@ -39,13 +39,13 @@ type Orphan struct {
 	Run string
 }
 
-// Orphans lists the node processes that dead runs have left behind. The given Judge decides which runs count
+// Orphans lists the node processes that dead runs have left behind. The given Reaper decides which runs count
 // as dead. The list may lack processes that we have no permission to inspect.
 //
 // Most processes have their run's name in their environment, but programs such as Redis overwrite it. So
 // Orphans also includes the PIDs saved in the run's directory, and the descendants of the run's reapers (the
 // helper processes that adopt daemons).
-func Orphans(judge *owner.Judge) ([]Orphan, error) {
+func Orphans(judge *owner.Reaper) ([]Orphan, error) {
 	table, err := processes.Look()
 	if err != nil {
 		return nil, fmt.Errorf("look for orphans: %w", err)
@@ -81,7 +81,7 @@ func Orphans(judge *owner.Judge) ([]Orphan, error) {
 //
 // The second condition matters because a user can also ask to clean up a run whose harness we know nothing
 // about. Such a run might come from another machine, and killing its PIDs here would hit unrelated processes.
-func deadRuns(judge *owner.Judge) ([]owner.Dir, error) {
+func deadRuns(judge *owner.Reaper) ([]owner.Dir, error) {
 	dirs, err := owner.Dirs()
 	return slices.DeleteFunc(dirs, func(dir owner.Dir) bool {
 		return !judge.Condemns(dir.Run, dir.Owner) || owner.Gone(dir.Owner) != nil
@@ -143,7 +143,7 @@ func runAndOwner(pid int) (run, harness string) {
 // runs, waits until the processes are gone, and removes the runs' data directories.
 //
 // It logs each killed process and each removed directory, and returns how many there were in total.
-func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error) {
+func Heal(ctx context.Context, judge *owner.Reaper, log func(string)) (int, error) {
 	// Unmount the dead runs' disks first. A process that is blocked on such a disk cannot be killed until the
 	// disk is unmounted.
 	dead, _ := deadRuns(judge) // an error here recurs in the steps below, which report it
@@ -182,7 +182,7 @@ func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (int, error
 //
 // Every program runs under a helper process, which adopts such children and exits only when none are left (see
 // child.StartTree). So killStragglers kills each helper's descendants until the helper exits.
-func killStragglers(ctx context.Context, judge *owner.Judge) error {
+func killStragglers(ctx context.Context, judge *owner.Reaper) error {
 	dirs, err := deadRuns(judge)
 	for _, dir := range dirs {
 		for _, reaper := range readProcesses(dir.Path, reapersFile) {

@@ -86,16 +86,16 @@ func startDoomedHarness(t *testing.T, run string) (harness *exec.Cmd) {
 	return harness
 }
 
-// judge returns a Judge that considers only runs with the given prefix.
-func judge(prefix string) *owner.Judge {
-	return &owner.Judge{Scope: func(run string) bool { return strings.HasPrefix(run, prefix) }}
+// reaper returns a Reaper that considers only runs with the given prefix.
+func reaper(prefix string) *owner.Reaper {
+	return &owner.Reaper{Scope: func(run string) bool { return strings.HasPrefix(run, prefix) }}
 }
 
 // healRuns heals only the runs with the given prefix.
 func healRuns(t *testing.T, prefix string) (int, []string) {
 	t.Helper()
 	var told []string
-	healed, err := Heal(context.Background(), judge(prefix), func(line string) { told = append(told, line) })
+	healed, err := Heal(context.Background(), reaper(prefix), func(line string) { told = append(told, line) })
 	require.NoError(t, err)
 	return healed, told
 }
@@ -114,7 +114,7 @@ func TestHealRemovesOnlyDeadRuns(t *testing.T) {
 	require.NoError(t, harness.Process.Kill())
 	_ = harness.Wait()
 	require.Len(t, leftovers(t, dead), 3)
-	orphans, err := Orphans(judge(prefix))
+	orphans, err := Orphans(reaper(prefix))
 	require.NoError(t, err)
 	var runs []string
 	for _, o := range orphans {
@@ -138,7 +138,7 @@ func TestHealKillsAPausedOrphan(t *testing.T) {
 	harness := startDoomedHarness(t, run)
 	require.NoError(t, harness.Process.Kill())
 	_ = harness.Wait()
-	orphans, err := Orphans(judge(run))
+	orphans, err := Orphans(reaper(run))
 	require.NoError(t, err)
 	for _, o := range orphans {
 		if o.Run == run {
@@ -161,7 +161,7 @@ func TestDetachedClusterStaysUntilHealed(t *testing.T) {
 	_ = harness.Wait()
 
 	require.Len(t, leftovers(t, run), 3, "two nodes and their directory")
-	orphans, err := Orphans(judge(run))
+	orphans, err := Orphans(reaper(run))
 	require.NoError(t, err)
 	stopped := 0
 	for _, o := range orphans {

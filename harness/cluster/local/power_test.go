@@ -33,7 +33,7 @@ func TestAPeerWithoutPowerIsSilentUntilItIsBack(t *testing.T) {
 	r.expectSilence(late)
 	result, err := testLink(t.Context(), r.forward, cluster.LinkTest{Packets: 1, Bytes: 64, Wait: time.Minute})
 	require.NoError(t, err)
-	require.Equal(t, 1, result.Heard, "the link itself is whole")
+	require.Equal(t, 1, result.Received, "the link itself is whole")
 
 	for _, l := range c.links {
 		l.endOutage("n2")

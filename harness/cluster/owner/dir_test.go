@@ -26,7 +26,7 @@ func TestTheDirectoriesOfRunsAreListedAndNoOthers(t *testing.T) {
 
 func TestUnknownOwnerIsSparedUnlessOver(t *testing.T) {
 	far := "7@" + testscope.Current() + "+another-machine.1:7"
-	judge := &Judge{Scope: func(run string) bool { return run != "other" }}
+	judge := &Reaper{Scope: func(run string) bool { return run != "other" }}
 	require.False(t, judge.Condemns("mine", Self()))
 	require.False(t, judge.Condemns("far", far))
 	require.False(t, judge.Condemns("other", far))

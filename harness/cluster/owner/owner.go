@@ -3,7 +3,7 @@
 //
 // Self returns this process's identity. Containers carry their owner's identity in a label, and processes carry it in
 // their environment. Other resources, such as mounts, are recorded in the run's Dir. The function Gone checks whether
-// an owner has exited, and a Judge decides which runs to clean up.
+// an owner has exited, and a Reaper decides which runs to clean up.
 package owner
 
 import (

@@ -160,7 +160,7 @@ func Check(dir rundir.Dir, nodes []history.NodeID) checker.Verdict {
 			continue
 		}
 		if err != nil {
-			return checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
+			return checker.Verdict{Summary: checker.SummaryUnknown, Reason: err.Error()}
 		}
 		hadFile = true
 		for line := range bytes.Lines(text) {
@@ -182,14 +182,14 @@ func Check(dir rundir.Dir, nodes []history.NodeID) checker.Verdict {
 	}
 	if unreadableOn != "" {
 		return checker.Verdict{
-			Summary: checker.NothingProved,
+			Summary: checker.SummaryUnknown,
 			Reason: fmt.Sprintf("%s wrote an assertion that cannot be read, and it may have failed: see "+
 				"nodes/%[1]s.assertions.jsonl", unreadableOn),
 		}
 	}
 	if !hadFile {
 		return checker.Verdict{
-			Summary: checker.NothingProved,
+			Summary: checker.SummaryUnknown,
 			Reason: "no node wrote the file of assertions: is the store built with the Antithesis SDK, and does " +
 				"ANTITHESIS_SDK_LOCAL_OUTPUT name that file?",
 		}

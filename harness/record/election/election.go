@@ -13,11 +13,11 @@ import (
 
 // Poll is a node's answer to a request for its status.
 type Poll struct {
-	Node        history.NodeID
-	Asked, Told time.Duration
-	Leads       bool
-	Follows     history.NodeID // the other node that it names as the leader, if any
-	Term        uint64         // 0 if the store reports none
+	Node               history.NodeID
+	SentAt, ReceivedAt time.Duration
+	IsLeader           bool
+	Follows            history.NodeID // the other node that it names as the leader, if any
+	Term               uint64         // 0 if the store reports none
 }
 
 // SharedTermKind is the kind of the verdict on a [SharedTerm].
@@ -31,12 +31,12 @@ type SharedTerm struct {
 // String describes the two answers in a sentence.
 func (s SharedTerm) String() string {
 	a, b := s.First, s.Second
-	if a.Leads && b.Leads {
+	if a.IsLeader && b.IsLeader {
 		return fmt.Sprintf("Two nodes reported that they led term %d: %s at %.3f s, and %s at %.3f s.",
-			a.Term, a.Node, a.Told.Seconds(), b.Node, b.Told.Seconds())
+			a.Term, a.Node, a.ReceivedAt.Seconds(), b.Node, b.ReceivedAt.Seconds())
 	}
 	return fmt.Sprintf("The nodes reported two leaders of term %d: %s named %s at %.3f s, and %s named %s at %.3f s.",
-		a.Term, a.Node, a.leader(), a.Told.Seconds(), b.Node, b.leader(), b.Told.Seconds())
+		a.Term, a.Node, a.leader(), a.ReceivedAt.Seconds(), b.Node, b.leader(), b.ReceivedAt.Seconds())
 }
 
 type nodeTerm struct {
@@ -68,10 +68,10 @@ func FindSharedTerm(answers []Poll, pollsMin int) (_ SharedTerm, found bool) {
 		s, isKnown := sightings[key]
 		if !isKnown {
 			s = sighting{first: o, polls: 1}
-		} else if o.Asked != s.latest {
+		} else if o.SentAt != s.latest {
 			s.polls++
 		}
-		s.latest = o.Asked
+		s.latest = o.SentAt
 		sightings[key] = s
 		if s.polls < pollsMin {
 			continue
@@ -143,8 +143,8 @@ func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Po
 		// In other stores, a node that has moved to a higher term still names its old leader.
 		hasStaleLeader := o.Term > first[o.Node].Term
 		leader := latest[o.leader()]
-		isContradicted := leader.Leads && leader.Term > o.Term
-		isHearsay := !o.Leads && (hasSwitched || hasStaleLeader || isContradicted)
+		isContradicted := leader.IsLeader && leader.Term > o.Term
+		isHearsay := !o.IsLeader && (hasSwitched || hasStaleLeader || isContradicted)
 
 		hasStaleTerm := isStale[i] || isLagging[nodeTerm{o.leader(), o.Term}]
 		if isMutual[i] || isContested[i] || !hasStaleTerm && !isHearsay {
@@ -159,12 +159,12 @@ func reliableAnswers(answers []Poll, isLagging map[nodeTerm]bool) (reliable []Po
 func mutualAnswers(answers []Poll) []bool {
 	following := map[Poll]bool{}
 	for _, o := range answers {
-		following[Poll{Node: o.Node, Follows: o.Follows, Term: o.Term, Asked: o.Asked}] = !o.Leads
+		following[Poll{Node: o.Node, Follows: o.Follows, Term: o.Term, SentAt: o.SentAt}] = !o.IsLeader
 	}
 
 	isMutual := make([]bool, len(answers))
 	for i, o := range answers {
-		isMutual[i] = !o.Leads && following[Poll{Node: o.Follows, Follows: o.Node, Term: o.Term, Asked: o.Asked}]
+		isMutual[i] = !o.IsLeader && following[Poll{Node: o.Follows, Follows: o.Node, Term: o.Term, SentAt: o.SentAt}]
 	}
 	return isMutual
 }
@@ -179,15 +179,15 @@ func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 
 	claims := map[nodeTerm]history.Period{} // from the node's first claim of the term to its last
 	for _, o := range answers {
-		if !o.Leads {
+		if !o.IsLeader {
 			continue
 		}
 
 		claim, hasClaimed := claims[nodeTerm{o.Node, o.Term}]
 		if !hasClaimed {
-			claim.From = o.Asked
+			claim.From = o.SentAt
 		}
-		claims[nodeTerm{o.Node, o.Term}] = history.Period{From: claim.From, To: o.Asked}
+		claims[nodeTerm{o.Node, o.Term}] = history.Period{From: claim.From, To: o.SentAt}
 	}
 
 	firstLeader, current := firstLeaders(answers), WithoutLaggingTerms(answers)
@@ -199,7 +199,7 @@ func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 			first[o.Node] = o
 			continue
 		}
-		if o.Term <= since.Term || o.Asked-since.Asked > lagMax {
+		if o.Term <= since.Term || o.SentAt-since.SentAt > lagMax {
 			continue
 		}
 
@@ -207,7 +207,7 @@ func laggingLeaders(answers []Poll) map[nodeTerm]bool {
 		key := nodeTerm{o.leader(), since.Term}
 		isSuccessor := firstLeader[since.Term] != o.leader()
 		isBrief := claims[key].To-claims[key].From <= lagMax
-		isRival := func(other Poll) bool { return other.Leads && other.Term == o.Term && other.Node != o.leader() }
+		isRival := func(other Poll) bool { return other.IsLeader && other.Term == o.Term && other.Node != o.leader() }
 		if isSuccessor && isBrief && !slices.ContainsFunc(current, isRival) {
 			isLagging[key] = true
 		}
@@ -224,31 +224,31 @@ func contestedClaims(answers []Poll) []bool {
 	claims := map[termPoll]int{}
 	contests := map[uint64]history.Period{} // by term: from the first poll with two claims to the last
 	for _, o := range answers {
-		if !o.Leads {
+		if !o.IsLeader {
 			continue
 		}
 
-		claims[termPoll{o.Term, o.Asked}]++
-		if claims[termPoll{o.Term, o.Asked}] == 2 {
+		claims[termPoll{o.Term, o.SentAt}]++
+		if claims[termPoll{o.Term, o.SentAt}] == 2 {
 			contest, hasBegun := contests[o.Term]
 			if !hasBegun {
-				contest.From = o.Asked
+				contest.From = o.SentAt
 			}
-			contests[o.Term] = history.Period{From: contest.From, To: o.Asked}
+			contests[o.Term] = history.Period{From: contest.From, To: o.SentAt}
 		}
 	}
 
 	isContested := make([]bool, len(answers))
 	for i, o := range answers {
 		contest := contests[o.Term]
-		isContested[i] = o.Leads && claims[termPoll{o.Term, o.Asked}] > 1 && contest.To-contest.From > termLagMax
+		isContested[i] = o.IsLeader && claims[termPoll{o.Term, o.SentAt}] > 1 && contest.To-contest.From > termLagMax
 	}
 	return isContested
 }
 
 // leader returns the node that leads according to this answer, or "".
 func (o Poll) leader() history.NodeID {
-	if o.Leads {
+	if o.IsLeader {
 		return o.Node
 	}
 	return o.Follows

@@ -14,8 +14,8 @@ import (
 func parsePolls(text string) (answers []Poll) {
 	for i, poll := range strings.Split(text, ",") {
 		for word := range strings.FieldsSeq(poll) {
-			o := Poll{Node: history.NodeID(word[:1]), Asked: time.Duration(i), Leads: word[0] == word[1], Term: uint64(word[2] - '0')}
-			if !o.Leads {
+			o := Poll{Node: history.NodeID(word[:1]), SentAt: time.Duration(i), IsLeader: word[0] == word[1], Term: uint64(word[2] - '0')}
+			if !o.IsLeader {
 				o.Follows = history.NodeID(word[1:2])
 			}
 			answers = append(answers, o)

@@ -20,9 +20,9 @@ func (s SharedTerm) IsProof(answers []Poll, pollsMin int) bool {
 func (s SharedTerm) jointClaims(answers []Poll) (polls int) {
 	claims := map[time.Duration]int{}
 	for _, o := range answers {
-		if o.Leads && o.Term == s.First.Term && (o.Node == s.First.leader() || o.Node == s.Second.leader()) {
-			claims[o.Asked]++
-			if claims[o.Asked] == 2 {
+		if o.IsLeader && o.Term == s.First.Term && (o.Node == s.First.leader() || o.Node == s.Second.leader()) {
+			claims[o.SentAt]++
+			if claims[o.SentAt] == 2 {
 				polls++
 			}
 		}
@@ -48,7 +48,7 @@ func (s SharedTerm) wasHandedOver(answers []Poll) bool {
 // hasSpareTerm reports whether the leaders skipped the next term. The second leader may have won that one, and been
 // deposed before it reported so.
 func (s SharedTerm) hasSpareTerm(answers []Poll) bool {
-	next := slices.IndexFunc(answers, func(o Poll) bool { return o.Leads && o.Term > s.First.Term })
+	next := slices.IndexFunc(answers, func(o Poll) bool { return o.IsLeader && o.Term > s.First.Term })
 	return next >= 0 && answers[next].Term > s.First.Term+1
 }
 

@@ -65,8 +65,8 @@ type Operation struct {
 
 // Fault is a fault, and the scene that it was part of, if any.
 type Fault struct {
-	Span   history.Span `json:"fault"`
-	Attack string       `json:"attack,omitempty"`
+	Span   history.FaultInterval `json:"fault"`
+	Attack string                `json:"attack,omitempty"`
 }
 
 // Death quotes the log line with which a node crashed or exited.

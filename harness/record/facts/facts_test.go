@@ -19,7 +19,7 @@ func opAt(second int, f history.Func) history.Op {
 
 func poll(second time.Duration, n history.NodeID, term uint64, leads bool) Poll {
 	at := second * time.Second
-	return Poll{Asked: at, Told: at, Node: n, Term: term, Leads: leads}
+	return Poll{SentAt: at, ReceivedAt: at, Node: n, Term: term, IsLeader: leads}
 }
 
 func TestNothingAfterTheLossIsMentioned(t *testing.T) {
@@ -34,7 +34,7 @@ func TestNothingAfterTheLossIsMentioned(t *testing.T) {
 	f := OfCore(core)
 	f.Describe(Run{
 		Verdict: checker.Verdict{Status: checker.Invalid, Evidence: core}, KeyPrefix: "p_",
-		Faults: []history.Span{
+		Faults: []history.FaultInterval{
 			{ID: 1, Text: "pause n3", Start: time.Second}, {ID: 2, Text: "cut n2", Start: 3 * time.Second},
 			{ID: 3, Text: "cut n1", Start: 6 * time.Second},
 		},
@@ -72,7 +72,7 @@ func TestAFileWithoutDataExplainsNoLostWrite(t *testing.T) {
 }
 
 func TestACrashIsDatedByItsDiskCall(t *testing.T) {
-	crash := history.Span{Kind: "crash", Text: "kill n1 before syncing log", Start: time.Second, SeenAt: 3 * time.Second}
+	crash := history.FaultInterval{Kind: "crash", Text: "kill n1 before syncing log", Start: time.Second, SeenAt: 3 * time.Second}
 	require.Equal(t, "kill n1 before syncing log at 3.000 s", Fault{Span: crash}.String())
 }
 
@@ -86,7 +86,7 @@ func TestTwoLeadersNeedOneTermOfTheStore(t *testing.T) {
 func TestANewLeadersStaleTermIsNotShared(t *testing.T) {
 	polls := []Poll{poll(1, "n1", 1, true), poll(2, "n2", 1, true), poll(3, "n1", 2, false), poll(3, "n2", 2, true)}
 	require.Empty(t, new(Facts).describeSharedTerm(polls))
-	polls[3].Leads = false
+	polls[3].IsLeader = false
 	require.Contains(t, new(Facts).describeSharedTerm(polls), "led term 1")
 }
 
@@ -95,9 +95,9 @@ func TestBeliefNeedsAPollOnEachSide(t *testing.T) {
 	polls := []Poll{poll(1, "n1", 2, true), poll(2, "n2", 3, true), poll(4, "n1", 2, true)}
 	require.Equal(t, "n1 still believed that it led in term 2 when it answered the read at 3.000 s. "+
 		"n2 had become leader in term 3 by 2.000 s.", Run{Polls: polls}.describeDeposed(&read))
-	polls[2].Leads = false
+	polls[2].IsLeader = false
 	require.Contains(t, Run{Polls: polls}.describeDeposed(&read), "had last reported at 1.000 s that it led")
-	killed := Run{Polls: polls, Faults: []history.Span{{End: 2 * time.Second}}, IsCrash: func(string) bool { return true }}
+	killed := Run{Polls: polls, Faults: []history.FaultInterval{{End: 2 * time.Second}}, IsCrash: func(string) bool { return true }}
 	require.Empty(t, killed.describeDeposed(&read))
 	polls[1].Term = 1
 	require.Empty(t, Run{Polls: polls}.describeDeposed(&read))
@@ -109,7 +109,7 @@ func TestAnOutageIsExplainedByTheFaultsAtItsBeginning(t *testing.T) {
 
 	var f Facts
 	f.DateOutage(history.History{Ops: ops}.ByKey(), nil)
-	f.Describe(Run{Faults: []history.Span{
+	f.Describe(Run{Faults: []history.FaultInterval{
 		{Text: "kill n1", Start: 3 * time.Second, SeenAt: 4 * time.Second}, {Text: "pause n2", Start: 50 * time.Second},
 	}})
 	require.Equal(t, []string{

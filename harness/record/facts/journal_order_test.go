@@ -25,8 +25,8 @@ func TestABrokenOrderIsBlamedOnlyIfTheFailureNeedsIt(t *testing.T) {
 }
 
 func TestAPowerCutHasTheTimeOfItsFault(t *testing.T) {
-	fault := history.Span{Kind: "power", Targets: `["n2"]`, Start: 2 * time.Second, SeenAt: 2400 * time.Millisecond}
-	r := Run{Faults: []history.Span{fault}}
+	fault := history.FaultInterval{Kind: "power", Targets: `["n2"]`, Start: 2 * time.Second, SeenAt: 2400 * time.Millisecond}
+	r := Run{Faults: []history.FaultInterval{fault}}
 
 	require.Equal(t, "2.000 s", r.describeTime(diskloss.Cut{At: 2300 * time.Millisecond, Node: "n2"}))
 	require.Equal(t, "2.300 s", r.describeTime(diskloss.Cut{At: 2300 * time.Millisecond, Node: "n1"}))

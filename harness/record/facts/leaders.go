@@ -22,7 +22,7 @@ func (f *Facts) describeSharedTerm(polls []Poll) string {
 
 	shared, found := election.FindSharedTerm(answers, 1)
 	isTooLate := slices.ContainsFunc(polls, func(o Poll) bool {
-		return o.Node == shared.Second.Node && o.Asked < shared.Second.Asked && !f.isInTime(o.Asked)
+		return o.Node == shared.Second.Node && o.SentAt < shared.Second.SentAt && !f.isInTime(o.SentAt)
 	})
 	if !found || isTooLate {
 		return ""
@@ -39,44 +39,44 @@ func (r Run) describeDeposed(op *history.Op) string {
 	var before, after, successor Poll
 	leads := map[history.NodeID]bool{}
 	for _, o := range r.Polls {
-		if o.Node == op.Node && o.Asked >= op.End {
+		if o.Node == op.Node && o.SentAt >= op.End {
 			after = o
 			break
 		}
 		switch {
-		case o.Told > op.End:
+		case o.ReceivedAt > op.End:
 		case o.Node == op.Node:
 			if !sameLeadership(before, o) {
 				successor = Poll{}
 			}
 			before = o
-		case o.Leads && !successor.Leads:
+		case o.IsLeader && !successor.IsLeader:
 			if o.Term > before.Term || o.Term == 0 && !leads[o.Node] {
 				successor = o
 			}
 		}
-		leads[o.Node] = o.Leads
+		leads[o.Node] = o.IsLeader
 	}
-	if !before.Leads || !successor.Leads {
+	if !before.IsLeader || !successor.IsLeader {
 		return ""
 	}
 	answered := fmt.Sprintf("answered the %s at %s", op.In.F.Noun(), Seconds(op.End))
-	replaced := fmt.Sprintf("%s had become leader%s by %s.", successor.Node, inTerm(successor), Seconds(successor.Told))
+	replaced := fmt.Sprintf("%s had become leader%s by %s.", successor.Node, inTerm(successor), Seconds(successor.ReceivedAt))
 	if sameLeadership(before, after) {
 		return fmt.Sprintf("%s still believed that it led%s when it %s. %s", op.Node, inTerm(before), answered, replaced)
 	}
-	hasRestarted := slices.ContainsFunc(r.Faults, func(s history.Span) bool {
-		return s.End >= before.Asked && s.Start < op.End && r.IsCrash(s.Kind) && violation.MayHit(s, op.Node)
+	hasRestarted := slices.ContainsFunc(r.Faults, func(s history.FaultInterval) bool {
+		return s.End >= before.SentAt && s.Start < op.End && r.IsCrash(s.Kind) && violation.MayHit(s, op.Node)
 	})
 	if hasRestarted {
 		return ""
 	}
 	return fmt.Sprintf("%s %s, and had last reported at %s that it led%s. %s",
-		op.Node, answered, Seconds(before.Told), inTerm(before), replaced)
+		op.Node, answered, Seconds(before.ReceivedAt), inTerm(before), replaced)
 }
 
 func sameLeadership(a, b Poll) bool {
-	return a.Leads && b.Leads && a.Term == b.Term
+	return a.IsLeader && b.IsLeader && a.Term == b.Term
 }
 
 func inTerm(o Poll) string {

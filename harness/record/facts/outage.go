@@ -59,7 +59,7 @@ func lastFailedRead(ops []history.Op, gap *checker.RecoveryGap) *history.Op {
 		return nil
 	}
 	for i := len(ops) - 1; i >= 0; i-- {
-		if ops[i].In.F.Looks() && ops[i].Outcome != history.OK {
+		if ops[i].In.F.IsRead() && ops[i].Outcome != history.OK {
 			return &ops[i]
 		}
 	}

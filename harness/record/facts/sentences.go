@@ -19,7 +19,7 @@ import (
 // Run holds the records of a run from which [Facts.Describe] selects.
 type Run struct {
 	Verdict   checker.Verdict
-	Faults    []history.Span
+	Faults    []history.FaultInterval
 	Plays     []Play
 	PowerCuts []diskloss.Cut
 	Polls     []Poll
@@ -116,7 +116,7 @@ func (f *Facts) say(sentences ...string) {
 func Seconds(at time.Duration) string { return fmt.Sprintf("%.3f s", at.Seconds()) }
 
 // playOf returns the play that a fault belongs to, or the zero Play.
-func (r Run) playOf(s history.Span) Play {
+func (r Run) playOf(s history.FaultInterval) Play {
 	for _, p := range r.Plays {
 		if p.First <= s.ID && s.ID <= p.Last {
 			return p

@@ -79,7 +79,7 @@ func (t *LeaderTracker) Leader() (node history.NodeID, term uint64) {
 // claimOf returns the claim that an answer makes, if any.
 func (t *LeaderTracker) claimOf(o Observation) leaderClaim {
 	switch earlier := t.nodes[o.Node].claim; {
-	case !o.Leads:
+	case !o.IsLeader:
 		return leaderClaim{}
 	case o.Node == t.leader.node && o.Term == t.leader.term:
 		return t.leader
@@ -124,14 +124,14 @@ func (t *LeaderTracker) remember(poll []Observation) {
 
 	for _, o := range poll {
 		n := t.nodes[o.Node]
-		if !o.Silent {
+		if !o.Unresponsive {
 			n.claim = t.claimOf(o)
 		}
 
 		switch {
 		case o.Leader != "" && o.Leader == t.leader.node:
 			n.followed, n.mayHaveRestarted = t.leader, false
-		case o.Silent || o.Term < t.leader.term:
+		case o.Unresponsive || o.Term < t.leader.term:
 			n.mayHaveRestarted = true
 		}
 		t.nodes[o.Node] = n
@@ -142,7 +142,7 @@ func (t *LeaderTracker) remember(poll []Observation) {
 // The injector, the situations and the expectations can thus take the higher term for the later one.
 func (t *LeaderTracker) WithRisingTerm(o Observation) Observation {
 	offset := t.offset
-	if o.Leads {
+	if o.IsLeader {
 		offset = t.claimOf(o).offset
 	}
 	if offset > 0 && o.Term > 0 {
@@ -156,7 +156,7 @@ func WithRisingTerms(stored []Observation) []Observation {
 	var tracker LeaderTracker
 	all, first := slices.Clone(stored), 0
 	for i, o := range stored {
-		if endsPoll := i+1 == len(stored) || stored[i+1].Asked != o.Asked; endsPoll {
+		if endsPoll := i+1 == len(stored) || stored[i+1].SentAt != o.SentAt; endsPoll {
 			tracker.Add(stored[first : i+1])
 			for ; first <= i; first++ {
 				all[first] = tracker.WithRisingTerm(stored[first])
@@ -168,7 +168,7 @@ func WithRisingTerms(stored []Observation) []Observation {
 	next := map[history.NodeID]int{} // by node: the index of its following answer
 	for i, o := range slices.Backward(stored) {
 		j, hasNext := next[o.Node]
-		isSameClaim := o.Leads && stored[j].Leads && o.Term == stored[j].Term
+		isSameClaim := o.IsLeader && stored[j].IsLeader && o.Term == stored[j].Term
 		if hasNext && isSameClaim {
 			all[i].Term, all[i].Counted = all[j].Term, all[j].Counted
 		}

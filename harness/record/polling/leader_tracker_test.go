@@ -61,14 +61,14 @@ func TestTermsAreCountedOnOnlyAfterARestart(t *testing.T) {
 		var stored []Observation
 		for i, poll := range strings.Split(c.polls, ",") {
 			for _, o := range parsePoll(poll) {
-				o.Asked = time.Duration(i)
+				o.SentAt = time.Duration(i)
 				stored = append(stored, o)
 			}
 		}
 
 		var claims []string
 		for _, o := range WithRisingTerms(stored) {
-			if claim := fmt.Sprintf("%s@%d", o.Node, o.Term); o.Leads && !slices.Contains(claims, claim) {
+			if claim := fmt.Sprintf("%s@%d", o.Node, o.Term); o.IsLeader && !slices.Contains(claims, claim) {
 				claims = append(claims, claim)
 			}
 		}
@@ -78,5 +78,5 @@ func TestTermsAreCountedOnOnlyAfterARestart(t *testing.T) {
 
 // answer returns the status of a node in a system without terms.
 func answer(n, leader history.NodeID) Observation {
-	return Observation{Silent: leader == "", Status: cluster.Status{Node: n, Leader: leader, Leads: n == leader}}
+	return Observation{Unresponsive: leader == "", Status: cluster.Status{Node: n, Leader: leader, IsLeader: n == leader}}
 }

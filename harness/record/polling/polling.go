@@ -22,14 +22,14 @@ const (
 )
 
 // Observation is one node's answer to a status poll, and one line of observations.jsonl. A poll queries all nodes
-// together, so the observations of one poll have the same start time (Asked) and end time (Told).
+// together, so the observations of one poll have the same start time (SentAt) and end time (ReceivedAt).
 //
 // Stored runs must stay readable, so the JSON names must not change (see docs/compatibility.md).
 type Observation struct {
-	Asked time.Duration `json:"asked"` // when the poll began, in nanoseconds since the run began
-	Told  time.Duration `json:"told"`  // when the poll ended
-	// Silent is set if the node did not answer. Only Node is then set in Status.
-	Silent bool `json:"silent,omitempty"`
+	SentAt     time.Duration `json:"asked"` // when the poll began, in nanoseconds since the run began
+	ReceivedAt time.Duration `json:"told"`  // when the poll ended
+	// Unresponsive is set if the node did not answer. Only Node is then set in Status.
+	Unresponsive bool `json:"silent,omitempty"`
 	// Counted is set if the store reports no terms. Term then only counts the leaders that the harness saw.
 	Counted bool `json:"counted_term,omitempty"`
 	cluster.Status

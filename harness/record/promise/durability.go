@@ -103,15 +103,15 @@ func (c Checker) findLosses(
 	for n, key := range keys {
 		tasks[n] = parallel.Task{
 			Stuck: checker.Verdict{
-				Property: "durability", Key: key, Summary: checker.NothingProved,
+				Property: "durability", Key: key, Summary: checker.SummaryUnknown,
 				Reason: "it took longer than the time given",
 			},
 		}
-		tasks[n].Judge = func(ctx context.Context, lim checker.Limits) checker.Verdict {
+		tasks[n].Check = func(ctx context.Context, lim checker.Limits) checker.Verdict {
 			ops, err := operations(key)
 			if err != nil {
 				return checker.Verdict{
-					Property: "durability", Key: key, Summary: checker.NothingProved, Reason: err.Error(),
+					Property: "durability", Key: key, Summary: checker.SummaryUnknown, Reason: err.Error(),
 				}
 			}
 			// An outage may or may not have erased the writes before it.
@@ -153,7 +153,7 @@ func (c Checker) tolerateLag(v checker.Verdict) checker.Verdict {
 		return v
 	}
 	return checker.Verdict{
-		Property: v.Property, Key: v.Key, Summary: checker.NothingProved,
+		Property: v.Property, Key: v.Key, Summary: checker.SummaryUnknown,
 		Reason: strings.Join(checker.CoreOf(v.Evidence).Sentences[:2], " "),
 	}
 }

@@ -49,7 +49,7 @@ func (c Checker) CheckConvergence(ctx context.Context, p checker.Property, lim c
 	v := c.Check(ctx, p, lim)
 	if v.Status == checker.Invalid && c.mayBeRollback(checker.CoreOf(v.Evidence)) {
 		return checker.Verdict{
-			Property: v.Property, Summary: checker.NothingProved,
+			Property: v.Property, Summary: checker.SummaryUnknown,
 			Reason: "a crash may have rolled back a change that was never acknowledged: " + v.Reason,
 		}
 	}

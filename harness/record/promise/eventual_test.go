@@ -14,7 +14,7 @@ import (
 func TestUsersOwnCrashMayExplainDivergence(t *testing.T) {
 	core := &checker.Core{Ops: []history.Op{{Outcome: history.Unknown}}}
 	c := Checker{
-		History: parallel.Hold(history.History{Faults: []history.Span{{Kind: "reboot"}}}),
+		History: parallel.Hold(history.History{Faults: []history.FaultInterval{{Kind: "reboot"}}}),
 		Promise: Promise{Crash: KeepsAcknowledged},
 		Crashes: CrashFinder{Defined: []nemesis.Definition{{Name: "reboot"}}},
 	}

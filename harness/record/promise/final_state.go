@@ -53,7 +53,7 @@ func (p finalStateProperty) CheckKey(ctx context.Context, key string, h history.
 	}
 
 	if len(isTried) > 0 {
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
+		v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 		v.Reason = fmt.Sprintf("no node's last read of %s was shown to be as new as the earlier answers: a write may be lost",
 			history.ShowKey(key))
 	}

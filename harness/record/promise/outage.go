@@ -80,7 +80,7 @@ func (p perPeriodProperty) CheckKey(
 // acknowledgedBefore returns the updates that succeeded before the given period began.
 func (p perPeriodProperty) acknowledgedBefore(ops []history.Op, period int) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), func(op history.Op) bool {
-		if period == 0 || op.Outcome != history.OK || op.Looked() {
+		if period == 0 || op.Outcome != history.OK || op.WasReadOnly() {
 			return true
 		}
 		reachesNextOutage := period < len(p.outages) && op.End >= p.outages[period].From // outages may overlap
@@ -110,7 +110,7 @@ func opsOfPeriod(ops []history.Op, outages []Outage, period int) []history.Op {
 		// outcome as unknown, so that the checker accepts both finding them and missing them. A failed write stays
 		// as it is, because an explanation must name it if its value is read.
 		if op.Start <= began || !endsInside {
-			if op.Looked() {
+			if op.WasReadOnly() {
 				continue
 			}
 			if op.Outcome != history.Failed {
@@ -139,7 +139,7 @@ func (c Checker) checkWithOutages(ctx context.Context, p checker.Property, lim c
 	keyed, ok := p.(checker.Keyed)
 	if !ok {
 		return checker.Verdict{
-			Property: verdict.Property, Summary: checker.NothingProved,
+			Property: verdict.Property, Summary: checker.SummaryUnknown,
 			Reason: "all nodes were down at the same time, and whether that explains what the store lost is not known: " + verdict.Reason,
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // The verdict is that of the first period with a violation. If there is none, a doubt about any period counts. But
 // watches need to deliver a change in only one of them, since another may be too short.
 func ScanBetweenOutages(
-	log changes.Log, outages []Outage, keys iter.Seq2[string, []history.Op], faults []history.Span,
+	log changes.Log, outages []Outage, keys iter.Seq2[string, []history.Op], faults []history.FaultInterval,
 ) (verdict checker.Verdict) {
 	for period := range len(outages) + 1 {
 		v := log.Scan(keysOfPeriod(keys, outages, period), faults)
@@ -23,8 +23,8 @@ func ScanBetweenOutages(
 			return v
 		}
 
-		isDoubt := v.Status == checker.Unknown && v.Kind != checker.ThinEvidence
-		if period == 0 || verdict.Kind == checker.ThinEvidence || isDoubt {
+		isDoubt := v.Status == checker.Unknown && v.Kind != checker.InsufficientCoverage
+		if period == 0 || verdict.Kind == checker.InsufficientCoverage || isDoubt {
 			verdict = v
 		}
 	}
@@ -42,7 +42,7 @@ func keysOfPeriod(keys iter.Seq2[string, []history.Op], outages []Outage, period
 
 			left := opsOfPeriod(ops, outages, period)
 			for _, op := range ops {
-				if period < len(outages) && op.Start > outages[period].From && !op.Looked() {
+				if period < len(outages) && op.Start > outages[period].From && !op.WasReadOnly() {
 					op.Outcome, op.Out = history.Failed, history.Output{}
 					left = append(left, op)
 				}

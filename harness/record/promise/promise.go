@@ -176,12 +176,12 @@ const brokenPromise checker.Kind = "broken-promise"
 //
 // weaker holds the verdicts on all the weaker models. Pass nil if those models were not checked, in which
 // case an Invalid verdict becomes Unknown.
-func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker *consistency.Judgement) checker.Verdict {
+func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker *consistency.Result) checker.Verdict {
 	model := c.Model
 	if !c.IsWeak() || verdict.Status != checker.Invalid {
 		return verdict
 	}
-	v := checker.Verdict{Property: verdict.Property, Summary: checker.NothingProved}
+	v := checker.Verdict{Property: verdict.Property, Summary: checker.SummaryUnknown}
 	if weaker == nil && len(c.Outages) > 0 {
 		v.Reason = fmt.Sprintf("all nodes were down at once, and the store keeps nothing in a crash, so its %s "+
 			"consistency cannot be checked; the history is not linearizable: %s", model, verdict.Reason)
@@ -208,7 +208,7 @@ func (c Checker) ApplyModel(p checker.Property, verdict checker.Verdict, weaker 
 		v.Reason = "a crash may have rolled back a change that was never acknowledged: " + judged.Reason
 	case judged.Untested:
 		v.Reason = fmt.Sprintf("the store promises %s consistency, which this run did not test. %s", model, judged.Reason)
-		v.Reason, v.Kind, v.Remedy = textfmt.Capitalize(v.Reason), checker.ThinEvidence, checker.MoreOverlap
+		v.Reason, v.Kind, v.Remedy = textfmt.Capitalize(v.Reason), checker.InsufficientCoverage, checker.MoreOverlap
 	case judged.Status == checker.Valid:
 		v.Status, v.Summary = checker.Valid, fmt.Sprintf("the store kept its promise of %s consistency", model)
 	case judged.Status == checker.Invalid:

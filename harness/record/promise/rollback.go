@@ -46,11 +46,11 @@ type CrashFinder struct {
 }
 
 // Among returns the faults that are crashes. If one may be missing, it returns a single crash that spans the history.
-func (c CrashFinder) Among(faults []history.Span) []history.Span {
+func (c CrashFinder) Among(faults []history.FaultInterval) []history.FaultInterval {
 	if c.Unconfirmed {
-		return []history.Span{{To: history.Never}}
+		return []history.FaultInterval{{To: history.Never}}
 	}
-	return slices.DeleteFunc(slices.Clone(faults), func(f history.Span) bool { return !IsCrash(f.Kind, c.Defined) })
+	return slices.DeleteFunc(slices.Clone(faults), func(f history.FaultInterval) bool { return !IsCrash(f.Kind, c.Defined) })
 }
 
 // rollbackProperty wraps a property so that it tolerates rollbacks.
@@ -96,11 +96,11 @@ func checkWithRollbacks(
 
 // findHorizons returns the horizon of each volatile read that has one, by the read's ID. A horizon is a position in the
 // history. That of a read during a crash is the read's own invocation.
-func findHorizons(ops []history.Op, crashes []history.Span) map[int]int {
+func findHorizons(ops []history.Op, crashes []history.FaultInterval) map[int]int {
 	isVolatile := volatileReads(ops, crashes)
 	horizons := map[int]int{}
 	for _, op := range ops {
-		next := slices.IndexFunc(crashes, func(f history.Span) bool {
+		next := slices.IndexFunc(crashes, func(f history.FaultInterval) bool {
 			// Other faults, such as a failing disk, may stop a process only while they are being healed, or even later.
 			stopsAtOnce := f.Kind == "kill" || f.Kind == "power"
 			return f.To > op.Invoke || !stopsAtOnce
@@ -133,11 +133,11 @@ func opsUpTo(ops []history.Op, horizons map[int]int, first, last int) (kept []hi
 // volatileReads returns a function that reports whether an operation only read, and may have seen an update that one of
 // the crashes was allowed to take back. An operation that also writes is never volatile: by acknowledging it, the store
 // promises to keep what it read too.
-func volatileReads(ops []history.Op, crashes []history.Span) func(history.Op) bool {
+func volatileReads(ops []history.Op, crashes []history.FaultInterval) func(history.Op) bool {
 	written := map[history.Value]bool{}
 	firstRemoval, firstSummand := history.Never, history.Never
 	for _, op := range ops {
-		crashFollows := slices.ContainsFunc(crashes, func(f history.Span) bool { return f.To > op.Invoke })
+		crashFollows := slices.ContainsFunc(crashes, func(f history.FaultInterval) bool { return f.To > op.Invoke })
 		if op.Outcome != history.Unknown || !crashFollows {
 			continue
 		}
@@ -167,7 +167,7 @@ func volatileReads(ops []history.Op, crashes []history.Span) func(history.Op) bo
 
 // withoutVolatileReads drops all volatile reads. That is for replicas that may lag, and so may show a write long after
 // its rollback.
-func withoutVolatileReads(ops []history.Op, crashes []history.Span) []history.Op {
+func withoutVolatileReads(ops []history.Op, crashes []history.FaultInterval) []history.Op {
 	return slices.DeleteFunc(slices.Clone(ops), volatileReads(ops, crashes))
 }
 
@@ -198,7 +198,7 @@ func (c Checker) mayHaveRolledBack() bool {
 // isLookup reports whether op is known to have changed nothing.
 func isLookup(op history.Op) bool {
 	foundEmptyQueue := op.In.F == history.Dequeue && op.Outcome == history.OK && op.Out.Value == history.Absent
-	return op.Looked() || op.In.ReadOnly() || foundEmptyQueue
+	return op.WasReadOnly() || op.In.ReadOnly() || foundEmptyQueue
 }
 
 // withUnknownOutcome returns op as if its answer were lost, so that a checker may leave it out.

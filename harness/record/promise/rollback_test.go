@@ -95,7 +95,7 @@ func parseScript(crash, script string) Checker {
 			if !strings.HasSuffix(word, "?") {
 				op.Outcome = history.OK
 			}
-			if op.In.F.Tells() {
+			if op.In.F.RequiresResult() {
 				op.In.Value, op.Out.Value = history.Absent, op.In.Value
 			}
 			b.Invoke(history.Process(i), "n1", op.In, now)

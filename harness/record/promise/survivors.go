@@ -78,7 +78,7 @@ func withoutAssumptions(v checker.Verdict) checker.Verdict {
 func (s *survivorSearch) decide(ops, undecided []history.Op) checker.Verdict {
 	if s.checksLeft == 0 {
 		return checker.Verdict{
-			Summary: checker.NothingProved,
+			Summary: checker.SummaryUnknown,
 			Reason:  "all nodes were down at once, and there are too many possibilities for the changes that survived",
 		}
 	}

@@ -36,12 +36,12 @@ func (t Transactions) Check(ctx context.Context, h history.History, lim checker.
 // The assumption has an effect only if t.MayRollBack is set. Any unacknowledged write may then have been undone,
 // so the check ignores the read-only transactions that saw such a write.
 func (t Transactions) CheckAssumingCrashes(ctx context.Context, h history.History, lim checker.Limits) checker.Verdict {
-	return t.checkDurableReads(ctx, h, lim, []history.Span{{To: history.Never}})
+	return t.checkDurableReads(ctx, h, lim, []history.FaultInterval{{To: history.Never}})
 }
 
 // checkDurableReads checks h without the reads of writes that one of the crashes may have rolled back.
 func (t Transactions) checkDurableReads(
-	ctx context.Context, h history.History, lim checker.Limits, crashes []history.Span,
+	ctx context.Context, h history.History, lim checker.Limits, crashes []history.FaultInterval,
 ) checker.Verdict {
 	if t.MayRollBack {
 		h.Ops = withoutVolatileReads(h.Ops, crashes)
@@ -55,7 +55,7 @@ func (t Transactions) relax(v checker.Verdict) checker.Verdict {
 		return v
 	}
 	return checker.Verdict{
-		Property: v.Property, Summary: checker.NothingProved,
+		Property: v.Property, Summary: checker.SummaryUnknown,
 		Reason: fmt.Sprintf("the store promises %s consistency and no isolation level: name one with --level; %s: %s",
 			t.Weak, v.Summary, v.Reason),
 	}

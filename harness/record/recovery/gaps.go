@@ -20,8 +20,8 @@ const (
 	MuteWatch checker.Kind = "watch-mute"
 	// StaleNode means that the reads of a store that may lag never showed a new update.
 	StaleNode checker.Kind = "update-never-shown"
-	// Silent means that a node ran, but did not answer.
-	Silent checker.Kind = "node-silent"
+	// Unresponsive means that a node ran, but did not answer.
+	Unresponsive checker.Kind = "node-silent"
 )
 
 // WrongAnswer is the kind of the verdict on a probe whose answers break the store's promise.
@@ -75,7 +75,7 @@ func (all Gaps) With(g Gap) Gaps {
 
 // IsGap reports whether a verdict of the given kind is that on a [Gap].
 func IsGap(k checker.Kind) bool {
-	return slices.Contains([]checker.Kind{Unreadable, NoEffect, MuteWatch, StaleNode, Silent}, k)
+	return slices.Contains([]checker.Kind{Unreadable, NoEffect, MuteWatch, StaleNode, Unresponsive}, k)
 }
 
 // GapsProperty names the check of a run's gaps.
@@ -109,7 +109,7 @@ func Missing(g Gap) string {
 // chance. missing is as from [Missing].
 func ThinVerdict(missing string) checker.Verdict {
 	return checker.Verdict{
-		Kind: checker.ThinEvidence, Summary: checker.NothingProved, Remedy: checker.MoreService,
+		Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown, Remedy: checker.MoreService,
 		Reason: "the store hardly served: most requests failed throughout the run. " + missing + " at its end",
 	}
 }
@@ -131,7 +131,7 @@ func doubtAbout(g Gap) string {
 		return "An old key took it. If the store limits the number of keys, raise --ops-per-key in `senkei run`"
 	case g.Conclusive:
 		return ""
-	case g.Kind == Silent:
+	case g.Kind == Unresponsive:
 		return "That does not show that it hangs. If the request of leader or ready is only slow, raise --op-timeout " +
 			"in `senkei run`; if a healthy node can fail it, describe another"
 	case g.Kind == StaleNode:
@@ -174,7 +174,7 @@ func describeGap(g Gap) (summary, missing string) {
 		return "a watch stopped delivering changes", "A watch" + where + " did not deliver a new change"
 	case StaleNode:
 		return "a node stopped showing new updates", "No read" + where + " showed a new update"
-	case Silent:
+	case Unresponsive:
 		return "a node stopped answering", nodes + " ran, but did not answer"
 	default:
 		name := strings.TrimSpace(g.Function + " " + g.Variant)

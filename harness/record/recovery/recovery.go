@@ -140,7 +140,7 @@ func (r Record) NodesVerdict(doubt string) checker.Verdict {
 	if reason := r.describeFailedStarts(); reason != "" {
 		return accuse(NoRestart, "a node cannot start again", reason, doubt)
 	}
-	v := checker.Verdict{Kind: Exited, Summary: checker.NothingProved}
+	v := checker.Verdict{Kind: Exited, Summary: checker.SummaryUnknown}
 	switch {
 	case len(r.Exits) > 0:
 		v.Reason = r.WithRestart(r.Exits[0].Text)
@@ -204,12 +204,12 @@ func (p WriteProbe) Verdict(doubt string) checker.Verdict {
 		return checker.Verdict{Status: checker.Valid}
 	case p.Succeeded:
 		return checker.Verdict{
-			Kind: checker.ThinEvidence, Summary: checker.NothingProved,
+			Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown,
 			Reason: "no write succeeded before the final reads", Remedy: checker.MoreService,
 		}
 	case p.LastWrite == 0:
 		return checker.Verdict{
-			Kind: ReadOnly, Summary: checker.NothingProved,
+			Kind: ReadOnly, Summary: checker.SummaryUnknown,
 			Reason: "no write succeeded in the whole run; the clients may be sending wrong requests. " + p.Cause,
 		}
 	}
@@ -222,7 +222,7 @@ func (p WriteProbe) Verdict(doubt string) checker.Verdict {
 // accuse returns an Invalid verdict, or an Unknown one if there is doubt.
 func accuse(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
 	if doubt != "" {
-		return checker.Verdict{Kind: kind, Summary: checker.NothingProved, Reason: reason + " " + doubt + "."}
+		return checker.Verdict{Kind: kind, Summary: checker.SummaryUnknown, Reason: reason + " " + doubt + "."}
 	}
 	return checker.Verdict{
 		Status: checker.Invalid, Kind: kind, Summary: summary,

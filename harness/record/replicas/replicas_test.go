@@ -97,7 +97,7 @@ func TestASuspendedMachineIsNoStuckReplica(t *testing.T) {
 }
 
 func TestADifferenceIsExplainedByTheFaultsSinceTheLastAgreement(t *testing.T) {
-	faults := []history.Span{
+	faults := []history.FaultInterval{
 		{Text: "kill n2", Start: 0, End: time.Second},
 		{Text: "pause n3", Start: 2500 * time.Millisecond, End: 3 * time.Second},
 		{Text: "kill n1", Start: 5 * time.Second, End: 6 * time.Second},

@@ -28,7 +28,7 @@ type Doubt struct {
 const namedFaultsMax = 4
 
 // Verdict judges the samples so far. It names those of the run's faults that may have caused a violation.
-func (c *Comparison) Verdict(faults []history.Span, doubt Doubt) checker.Verdict {
+func (c *Comparison) Verdict(faults []history.FaultInterval, doubt Doubt) checker.Verdict {
 	var v checker.Verdict
 	var at time.Duration
 	if d := c.difference(); d != nil {
@@ -40,14 +40,14 @@ func (c *Comparison) Verdict(faults []history.Span, doubt Doubt) checker.Verdict
 	}
 	if doubt.Why != "" && at >= doubt.From {
 		return checker.Verdict{
-			Summary: checker.NothingProved,
+			Summary: checker.SummaryUnknown,
 			Reason:  fmt.Sprintf("%s That need not be the store's fault, because %s.", v.Reason, doubt.Why),
 		}
 	}
 	return v
 }
 
-func (c *Comparison) explainDifference(d conflict, faults []history.Span) checker.Verdict {
+func (c *Comparison) explainDifference(d conflict, faults []history.FaultInterval) checker.Verdict {
 	a, b := d.earlier, d.later
 	reason := fmt.Sprintf("At index %d, %s had the hash %s (at %s), but %s had %s (at %s).",
 		a.Index, a.Node, a.Hash, formatTime(a.At), b.Node, b.Hash, formatTime(b.At))
@@ -91,7 +91,7 @@ func (c *Comparison) lastAgreement(a, b history.NodeID, below uint64) (last Samp
 	return last, found
 }
 
-func explainStuck(behind, ahead *replica, faults []history.Span) checker.Verdict {
+func explainStuck(behind, ahead *replica, faults []history.FaultInterval) checker.Verdict {
 	s := behind.latest
 	passed, _ := ahead.passed(s.Index)
 	reason := fmt.Sprintf("%s answered, but stayed at index %d for %s after the final reads. %s was beyond that "+
@@ -113,7 +113,7 @@ func (c *Comparison) explainAgreement() checker.Verdict {
 	switch missing := c.uncompared(); {
 	case c.Suspect():
 		return checker.Verdict{
-			Kind: NotSettled, Summary: checker.NothingProved,
+			Kind: NotSettled, Summary: checker.SummaryUnknown,
 			Reason: "The replicas had not settled on one state when the run ended.",
 		}
 	case len(c.replicas) == 0:
@@ -135,7 +135,7 @@ func (c *Comparison) explainAgreement() checker.Verdict {
 
 // describeFaults returns a sentence, after a space, on the faults that were in force between two times. It returns ""
 // if there were none.
-func describeFaults(faults []history.Span, from, to time.Duration) string {
+func describeFaults(faults []history.FaultInterval, from, to time.Duration) string {
 	var texts []string
 	for _, f := range faults {
 		if f.Start <= to && f.End >= from {

@@ -75,7 +75,7 @@ func (r Run) Failures(verdicts ...checker.Verdict) Failures {
 			if !ok {
 				s = ofSummary(v)
 			}
-			all = all.With(Failure{Signature: s, Reason: v.Reason, Incidental: len(all) > 0})
+			all = all.With(Failure{Signature: s, Reason: v.Reason, Secondary: len(all) > 0})
 		}
 	}
 	return all.With(possibleLosses...)
@@ -223,7 +223,7 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) *illegal
 		return f
 	case missed.Invoke == core.Culprit.Invoke, core.Culprit.Changed() && !d.crashesMajority(p):
 		f.Signature.Symptom = wrongResult(core.Culprit.In.F)
-	case core.Culprit.Looked() && isSeenAfter(missed, core.Culprit, ops):
+	case core.Culprit.WasReadOnly() && isSeenAfter(missed, core.Culprit, ops):
 		f.Signature.Symptom = StaleRead
 		f.isTransient = true
 		return f
@@ -234,7 +234,7 @@ func (d *derivation) ofIllegalResult(reason string, core *checker.Core) *illegal
 		f.Signature.Symptom = StaleRead
 		f.follow(d.Run, missed, core.Culprit, ops)
 	}
-	f.Incidental = slices.ContainsFunc(d.losses, func(l loss) bool { return l.overlaps(p) })
+	f.Secondary = slices.ContainsFunc(d.losses, func(l loss) bool { return l.overlaps(p) })
 	return f
 }
 
@@ -256,7 +256,7 @@ func witness(core *checker.Core, wanted func(history.Op) bool) history.Op {
 
 // shownBy returns the value or the elements that the object held after op.
 func shownBy(op history.Op) []history.Value {
-	if !op.Looked() {
+	if !op.WasReadOnly() {
 		return observed.Written(&op)
 	}
 	found := observed.Found(&op)
@@ -298,11 +298,11 @@ func isSeenAfter(missed, culprit history.Op, ops []history.Op) bool {
 
 // isNeverWritten reports whether ops are those of a register, and none can have stored the value that read returned.
 func isNeverWritten(read history.Op, ops []history.Op) bool {
-	if len(ops) == 0 || !read.Looked() || read.In.F == history.Watch || read.Out.Value == history.Absent {
+	if len(ops) == 0 || !read.WasReadOnly() || read.In.F == history.Watch || read.Out.Value == history.Absent {
 		return false
 	}
 	return !slices.ContainsFunc(ops, func(op history.Op) bool {
-		if op.Looked() || op.Outcome == history.Failed || op.In.F == history.Delete {
+		if op.WasReadOnly() || op.Outcome == history.Failed || op.In.F == history.Delete {
 			return false
 		}
 		return op.In.Value == read.Out.Value || op.In.F != history.Write && op.In.F != history.CAS
@@ -313,7 +313,7 @@ func isNeverWritten(read history.Op, ops []history.Op) bool {
 // had begun by then.
 func showsRefusedWrite(read history.Op, ops []history.Op) bool {
 	return slices.ContainsFunc(ops, func(op history.Op) bool {
-		isRefusedSwap := op.In.F == history.CAS && op.Looked() && op.In.Expect != op.In.Value
+		isRefusedSwap := op.In.F == history.CAS && op.WasReadOnly() && op.In.Expect != op.In.Value
 		isRefused := op.Outcome == history.Failed || isRefusedSwap
 		return isRefused && op.ID != read.ID && op.In.Value == read.Out.Value && op.Invoke < read.Complete
 	})

@@ -54,7 +54,7 @@ const incidentalSuffix = ", beside another failure"
 // Entry returns the line that makes f known. That of an incidental failure does not cover the same failure on its own,
 // which would be another bug.
 func (f Failure) Entry() string {
-	if f.Incidental {
+	if f.Secondary {
 		return f.Signature.String() + incidentalSuffix
 	}
 	return f.Signature.String()
@@ -68,7 +68,7 @@ func (k Known) CoversFirst(all Failures) bool { return len(all) > 0 && k.Covers(
 
 // IsCoveredBy reports whether one entry of a list makes f known.
 func (f Failure) IsCoveredBy(entry string) bool {
-	if f.Incidental {
+	if f.Secondary {
 		entry = strings.TrimSuffix(entry, incidentalSuffix)
 	}
 	return f.Signature != Unchecked && f.matches(entry)
@@ -94,7 +94,7 @@ func (k Known) New(all Failures) Failures {
 func (k Known) Listed(all Failures) Failures {
 	decisive := k.New(all).First()
 	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool {
-		return f.Incidental && f.Signature != decisive
+		return f.Secondary && f.Signature != decisive
 	})
 }
 

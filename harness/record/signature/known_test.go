@@ -43,7 +43,7 @@ func TestReleasedLinesMatchWhatTheyMatched(t *testing.T) {
 		for _, s := range signatures {
 			require.True(t, signature.Known{line}.Has(s), s)
 			require.False(t, signature.Known{line + ", beside another failure"}.Has(s), s)
-			require.True(t, signature.Known{line + ", beside another failure"}.Covers(signature.Failure{Signature: s, Incidental: true}), s)
+			require.True(t, signature.Known{line + ", beside another failure"}.Covers(signature.Failure{Signature: s, Secondary: true}), s)
 		}
 	}
 	require.False(t, signature.Known{expectation}.Has(missed("recovers-within: 3s (kill)")))

@@ -81,7 +81,7 @@ func OfRule(rule BrokenRule, seen Failures) Failures {
 
 	all := Failures{{Signature: s, Reason: rule.Reason}}
 	for _, f := range seen {
-		f.Incidental = true
+		f.Secondary = true
 		all = append(all, f)
 	}
 	return all

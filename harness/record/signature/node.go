@@ -45,7 +45,7 @@ func (r Run) WithNodeFailures(ofHistory Failures, ofNodes []NodeFailure, cuts []
 		sharesCrash := func(loss Failure) bool {
 			return f.Signature.Fault.rank() > NoCrash.rank() && loss.Signature.Fault == f.Signature.Fault
 		}
-		f.Incidental = f.Incidental || hasFailed[n.Node] || slices.ContainsFunc(ofHistory, sharesCrash)
+		f.Secondary = f.Secondary || hasFailed[n.Node] || slices.ContainsFunc(ofHistory, sharesCrash)
 		hasFailed[n.Node] = hasFailed[n.Node] || f.Signature.IsViolation()
 
 		i := slices.IndexFunc(all, func(other Failure) bool { return other.Signature.SameSymptom(f.Signature) })
@@ -54,11 +54,11 @@ func (r Run) WithNodeFailures(ofHistory Failures, ofNodes []NodeFailure, cuts []
 			continue
 		}
 
-		f.Incidental = f.Incidental && all[i].Incidental
+		f.Secondary = f.Secondary && all[i].Secondary
 		if f.Signature.Fault.rank() < all[i].Signature.Fault.rank() {
 			all[i] = f
 		}
-		all[i].Incidental = f.Incidental
+		all[i].Secondary = f.Secondary
 	}
 	return ofHistory.With(all...)
 }

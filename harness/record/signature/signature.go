@@ -146,8 +146,8 @@ func (s Signature) MayNeedBrokenOrder() bool {
 type Failure struct {
 	Signature Signature `json:"signature"`
 	Reason    string    `json:"reason,omitempty"` // describes one instance
-	// Incidental is set if the failure may well follow from another of the run, as an outage does from a panic.
-	Incidental bool `json:"incidental,omitempty"`
+	// Secondary is set if the failure may well follow from another of the run, as an outage does from a panic.
+	Secondary bool `json:"incidental,omitempty"`
 	// Former is the line of an earlier release, if that release gave the failure another property or symptom.
 	Former string `json:"former,omitempty"`
 }
@@ -199,7 +199,7 @@ func (all Failures) With(more ...Failure) Failures {
 		if all[i].Former == "" || f.Former == "" { // the former line of one never covered the other
 			all[i].Former, f.Former = "", ""
 		}
-		if all[i].Incidental && !f.Incidental {
+		if all[i].Secondary && !f.Secondary {
 			all[i] = f
 		}
 	}
@@ -213,7 +213,7 @@ func (all Failures) NeedBrokenOrder() (need bool) {
 		switch {
 		case f.Signature.Fault == PowerCut: // even an incidental one may be a bug of its own
 			return false
-		case f.Incidental || !f.Signature.IsViolation():
+		case f.Secondary || !f.Signature.IsViolation():
 		case f.Signature.Fault == UnorderedPowerCut:
 			need = true
 		default:
@@ -225,18 +225,18 @@ func (all Failures) NeedBrokenOrder() (need bool) {
 
 // Others returns the failures apart from s that stand on their own.
 func (all Failures) Others(s Signature) Failures {
-	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || f.Signature == s })
+	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Secondary || f.Signature == s })
 }
 
 // Beyond returns the failures that stand on their own, and whose symptoms are not among those seen.
 func (all Failures) Beyond(seen Failures) Failures {
-	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Incidental || seen.HasSymptom(f.Signature) })
+	return slices.DeleteFunc(slices.Clone(all), func(f Failure) bool { return f.Secondary || seen.HasSymptom(f.Signature) })
 }
 
 // After returns the incidental failures that directly follow the one with the signature s.
 func (all Failures) After(s Signature) Failures {
 	rest := all[slices.IndexFunc(all, func(f Failure) bool { return f.Signature == s })+1:]
-	if end := slices.IndexFunc(rest, func(f Failure) bool { return !f.Incidental }); end >= 0 {
+	if end := slices.IndexFunc(rest, func(f Failure) bool { return !f.Secondary }); end >= 0 {
 		return rest[:end]
 	}
 	return rest

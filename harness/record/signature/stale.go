@@ -37,7 +37,7 @@ type illegalResult struct {
 func (r *illegalResult) follow(run Run, missed, culprit history.Op, ops []history.Op) {
 	last := lastSighting(missed, culprit, ops)
 	r.period = period{last.Start, culprit.End}
-	r.isTransient = culprit.Looked() && isSeenAfter(last, culprit, ops)
+	r.isTransient = culprit.WasReadOnly() && isSeenAfter(last, culprit, ops)
 	r.survivedCrash = !run.crashesMajority(r.period)
 	if !r.isTransient {
 		r.emptyReads = run.countEmptyReads(culprit, ops)
@@ -58,7 +58,7 @@ func (d *derivation) reconcile(results []*illegalResult) {
 			r.Former = r.Signature.String()
 			r.Signature = Signature{Property: Linearizability, Symptom: StaleRead}
 		case hasTransient: // probably the same bug
-			r.Incidental = true
+			r.Secondary = true
 		}
 	}
 
@@ -73,7 +73,7 @@ func (d *derivation) reconcile(results []*illegalResult) {
 			r.Signature.Detail = ofVanishedKeys
 		default:
 			r.Signature.Detail = ofEarlierState
-			r.Incidental = r.Incidental || haveVanished
+			r.Secondary = r.Secondary || haveVanished
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (r Run) countEmptyReads(culprit history.Op, ops []history.Op) (count int) {
 		case op.Invoke > refilled, op.Invoke > culprit.Invoke && op.In.F == history.Delete:
 			return count
 		case op.Complete < culprit.Invoke:
-			hasShown[op.Node] = hasShown[op.Node] || op.Looked() && showsValue(op)
+			hasShown[op.Node] = hasShown[op.Node] || op.WasReadOnly() && showsValue(op)
 		case isEmptyRead(op) && (r.Nodes == 1 || hasShown[op.Node]):
 			count++
 		case op.Invoke > culprit.Invoke && showsValue(op):
@@ -115,7 +115,7 @@ func isEmptyRead(op history.Op) bool {
 
 // showsValue reports whether op proves that its key held a value.
 func showsValue(op history.Op) bool {
-	return op.Outcome == history.OK && (op.Looked() || op.Changed()) && len(shownBy(op)) > 0
+	return op.Outcome == history.OK && (op.WasReadOnly() || op.Changed()) && len(shownBy(op)) > 0
 }
 
 // lastSighting returns the last operation before the culprit that found the value of missed, or any value if the culprit

@@ -149,7 +149,7 @@ func (t *Tracker) AddPoll(all []cluster.Status, now time.Duration) {
 	before := t.leader
 	for _, s := range all {
 		t.reportsLogs = t.reportsLogs || s.First > 0
-		if s.Leads && s.Term >= t.leader.Term {
+		if s.IsLeader && s.Term >= t.leader.Term {
 			t.leader = s
 		}
 		t.noteCampaign(s, now)
@@ -172,7 +172,7 @@ func (t *Tracker) AddPoll(all []cluster.Status, now time.Duration) {
 
 func (t *Tracker) noteCampaign(s cluster.Status, now time.Duration) {
 	switch {
-	case !s.Candidate && !s.Leads || !t.reportsLogs:
+	case !s.Candidate && !s.IsLeader || !t.reportsLogs:
 	case s.Term > t.campaign.Term:
 		t.campaign = s
 	case s.Term == t.campaign.Term && s.Node != t.campaign.Node:
@@ -198,7 +198,7 @@ func (t *Tracker) noteElection(now time.Duration) {
 // has no working leader.
 func (t *Tracker) compareLogs(now time.Duration) {
 	all := t.answers
-	isLeaderless := !slices.ContainsFunc(all, func(s cluster.Status) bool { return s.Leads && t.hasMajority(s.Node) })
+	isLeaderless := !slices.ContainsFunc(all, func(s cluster.Status) bool { return s.IsLeader && t.hasMajority(s.Node) })
 	for _, candidate := range all {
 		for _, voter := range all {
 			isStale := candidate.LastTerm < voter.LastTerm
@@ -224,7 +224,7 @@ func (t *Tracker) hearsLeader(s cluster.Status) bool {
 	if s.Leader == "" || slices.Contains(t.cut, cluster.Link{From: s.Leader, To: s.Node}) {
 		return false
 	}
-	hasSteppedDown := func(other cluster.Status) bool { return other.Node == s.Leader && !other.Leads }
+	hasSteppedDown := func(other cluster.Status) bool { return other.Node == s.Leader && !other.IsLeader }
 	return !slices.ContainsFunc(t.answers, hasSteppedDown)
 }
 
@@ -246,7 +246,7 @@ func (t *Tracker) AddOp(op history.Op, wasRepeated bool) {
 	case slices.Contains(f.side, op.Node):
 	case op.Wrote() && f.until == 0:
 		f.servedAt = cmp.Or(f.servedAt, op.End)
-	case op.In.F.Looks() && op.Outcome == history.OK:
+	case op.In.F.IsRead() && op.Outcome == history.OK:
 		f.readAt = min(cmp.Or(f.readAt, op.Start), op.Start)
 	}
 
@@ -262,7 +262,7 @@ func (t *Tracker) AddOp(op history.Op, wasRepeated bool) {
 	if len(f.side) > 1 {
 		t.see(leaderInMinority, f.servedAt)
 	}
-	if op.In.F.Looks() && op.Node == f.side[0] && op.Start > f.servedAt && !f.isDown {
+	if op.In.F.IsRead() && op.Node == f.side[0] && op.Start > f.servedAt && !f.isDown {
 		t.see(deposedLeaderRead, op.Start)
 	}
 }

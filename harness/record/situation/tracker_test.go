@@ -38,7 +38,7 @@ func poll(all ...cluster.Status) event {
 }
 
 func leads(n history.NodeID, term uint64) event {
-	return poll(cluster.Status{Node: n, Leader: n, Leads: true, Term: term, First: 1, Last: 50, Commit: 50})
+	return poll(cluster.Status{Node: n, Leader: n, IsLeader: true, Term: term, First: 1, Last: 50, Commit: 50})
 }
 
 func succeeds(f history.Func, n history.NodeID) event {

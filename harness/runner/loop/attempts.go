@@ -70,7 +70,7 @@ func newAttempt(s *step, bound nemesis.Fault, leader history.NodeID, now time.Du
 
 func (a *attempt) isConfirmed() bool { return a.injected != never && a.injectErr == nil }
 
-func (a *attempt) isInForce() bool { return a.isConfirmed() && a.ended == never }
+func (a *attempt) isActive() bool { return a.isConfirmed() && a.ended == never }
 
 // isPartial reports whether the injection failed, but is known to have hit some of its targets.
 func (a *attempt) isPartial() bool { return a.part != nil }

@@ -48,7 +48,7 @@ func (lc *lifecycle) lastingCrashes() []*attempt {
 		return nil
 	}
 
-	lasting := lc.selectAttempts(func(a *attempt) bool { return a.isInForce() && a.step.stage == finished })
+	lasting := lc.selectAttempts(func(a *attempt) bool { return a.isActive() && a.step.stage == finished })
 	slices.SortStableFunc(lasting, func(a, b *attempt) int { return cmp.Compare(a.healBegan, b.healBegan) })
 	return lasting
 }

@@ -34,7 +34,7 @@ func (s *step) awaitExpiry(now time.Duration) {
 	s.at = max(now, s.attempt.begun+s.Onset) + s.For
 	if s.hasFixedEnd() {
 		// A fault that came very late must still last long enough to meet some operations.
-		s.at = max(s.plannedStart()+s.For, now+min(s.For/2, minTimeInForce))
+		s.at = max(s.plannedStart()+s.For, now+min(s.For/2, minTimeActive))
 	}
 
 	s.awaitEnding(s.EndsAfter, now)

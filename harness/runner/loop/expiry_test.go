@@ -52,9 +52,9 @@ func (c linkedCluster) Unshape(ctx context.Context, links []cluster.Link) error 
 func (c linkedCluster) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) (all []cluster.LinkResult, _ error) {
 	c.takes = 100 * time.Millisecond
 	for _, l := range links {
-		result := cluster.LinkResult{Link: l, Sent: t.Packets, Heard: t.Packets, Delay: c.delays[l]}
+		result := cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Delay: c.delays[l]}
 		if c.cut[l] {
-			result.Heard = 0
+			result.Received = 0
 		}
 		all = append(all, result)
 	}

@@ -240,7 +240,7 @@ func (lc *lifecycle) confirm(s *step, saw string) error {
 		a.fault, a.missedPoint = located, !reached
 	}
 
-	if err := lc.recordInForce(a, a.fault, now); err != nil {
+	if err := lc.recordActive(a, a.fault, now); err != nil {
 		return err
 	}
 	if err := lc.reportProbe(s, nemesis.Active, saw, nil); err != nil {
@@ -324,7 +324,7 @@ func (lc *lifecycle) heal(s *step, now time.Duration) error {
 
 // endFault records that the attempt's fault is no longer certain to be in force. It does nothing if it is not in force.
 func (lc *lifecycle) endFault(a *attempt, now time.Duration) error {
-	if !a.isInForce() {
+	if !a.isActive() {
 		return nil
 	}
 

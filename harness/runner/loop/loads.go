@@ -179,7 +179,7 @@ func (l *loads) admitStrandedWrites(s *step, n history.NodeID, now time.Duration
 
 // watchStrandedWrites notes whether a completed operation shows that a target takes no more writes into its log.
 func (l *loads) watchStrandedWrites(op history.Op) {
-	if op.In.F.Looks() || op.Outcome == history.OK {
+	if op.In.F.IsRead() || op.Outcome == history.OK {
 		return
 	}
 	for _, s := range l.steps() {

@@ -34,11 +34,11 @@ func (inj *Injector) NeedsStatus() bool {
 func (inj *Injector) Answered(all []cluster.Status, now time.Duration) {
 	var leader cluster.Status
 	for _, s := range all {
-		if s.Leads && s.Term > leader.Term {
+		if s.IsLeader && s.Term > leader.Term {
 			leader = s
 		}
 	}
-	if !leader.Leads {
+	if !leader.IsLeader {
 		return
 	}
 	for _, n := range inj.cluster.Nodes() {

@@ -38,8 +38,8 @@ type errorRecorder interface {
 
 var _ detailRecorder = (*history.Recorder)(nil)
 
-// recordInForce records that f, the attempt's fault or a part of it, has come into force.
-func (lc *lifecycle) recordInForce(a *attempt, f nemesis.Fault, now time.Duration) error {
+// recordActive records that f, the attempt's fault or a part of it, has come into force.
+func (lc *lifecycle) recordActive(a *attempt, f nemesis.Fault, now time.Duration) error {
 	if r, ok := lc.recorder.(detailRecorder); ok {
 		r.Aim(targetsOf(f))
 	}
@@ -58,7 +58,7 @@ func (lc *lifecycle) recordFailedInjection(a *attempt) error {
 		return lc.recorder.Inject(a.step.id, a.fault.Kind(), a.fault.String(), a.fault, a.injectErr, a.injected)
 	}
 
-	if err := lc.recordInForce(a, a.part, a.injected); err != nil {
+	if err := lc.recordActive(a, a.part, a.injected); err != nil {
 		return err
 	}
 	return lc.recordHealing(a, a.part, nil, a.injected)

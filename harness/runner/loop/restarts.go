@@ -77,7 +77,7 @@ func exitExplains(ctx context.Context, c cluster.Cluster, f nemesis.Fault, failu
 	}
 	return slices.ContainsFunc(f.Damage().Nodes, func(n history.NodeID) bool {
 		is, err := inspector.Inspect(ctx, n)
-		return err == nil && (is.Motion == cluster.Stopped || is.Motion == cluster.Mixed)
+		return err == nil && (is.State == cluster.Stopped || is.State == cluster.Mixed)
 	})
 }
 

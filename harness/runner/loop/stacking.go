@@ -15,7 +15,7 @@ import (
 func (lc *lifecycle) stacked(s *step) nemesis.Fault {
 	var others []nemesis.Fault
 	for _, other := range lc.steps {
-		if lc.isInForceOnLinksOf(other, s) || lc.silences(other, s) {
+		if lc.isActiveOnLinksOf(other, s) || lc.silences(other, s) {
 			others = append(others, other.attempt.fault)
 		}
 	}
@@ -31,14 +31,14 @@ func (lc *lifecycle) silences(other, s *step) bool {
 // announceLinkChange tells the other faults on the links of s that those links are about to change.
 func (lc *lifecycle) announceLinkChange(s *step) {
 	for _, other := range lc.steps {
-		if lc.isInForceOnLinksOf(other, s) {
+		if lc.isActiveOnLinksOf(other, s) {
 			other.attempt.probes.linkChanges++
 		}
 	}
 }
 
-// isInForceOnLinksOf reports whether the fault of another step is in force on the links of s.
-func (lc *lifecycle) isInForceOnLinksOf(other, s *step) bool {
+// isActiveOnLinksOf reports whether the fault of another step is in force on the links of s.
+func (lc *lifecycle) isActiveOnLinksOf(other, s *step) bool {
 	return other != s && other.stage == inForce && lc.shareLink(s.attempt.fault, other.attempt.fault)
 }
 

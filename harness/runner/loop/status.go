@@ -12,10 +12,10 @@ import (
 
 // This file answers questions about the present state of the faults. attempts.go has those about the past.
 
-// minTimeInForce is how long a fault must be in force to count as tested, so that some client operations
+// minTimeActive is how long a fault must be in force to count as tested, so that some client operations
 // overlap it. For example, if the run's first partition begins just as the time is up, the run is extended
 // until the partition has lasted this long.
-const minTimeInForce = time.Second
+const minTimeActive = time.Second
 
 // Settled reports whether no injection or healing is in progress.
 func (inj *Injector) Settled() bool { return !inj.faults.anyStep((*step).isActing) }
@@ -24,10 +24,10 @@ func (inj *Injector) Settled() bool { return !inj.faults.anyStep((*step).isActin
 // fault has been healed, or that the injector has given up on healing it.
 func (inj *Injector) Idle() bool { return !inj.faults.anyStep((*step).isActive) }
 
-// InForce returns a description of each fault that is in force.
-func (inj *Injector) InForce() []string { return inj.faults.describe((*attempt).isInForce) }
+// Active returns a description of each fault that is in force.
+func (inj *Injector) Active() []string { return inj.faults.describe((*attempt).isActive) }
 
-// Held returns a description of each fault that may still affect the cluster. Unlike InForce, it includes the
+// Held returns a description of each fault that may still affect the cluster. Unlike Active, it includes the
 // faults that are being injected or healed, and those whose healing failed.
 func (inj *Injector) Held() []string { return inj.faults.describe(func(*attempt) bool { return true }) }
 
@@ -65,7 +65,7 @@ func (lc *lifecycle) reportFaults() {
 	now := lc.cluster.Now()
 	var faults nemesis.Schedule
 	for _, a := range lc.openAttempts() {
-		if a.isInForce() {
+		if a.isActive() {
 			faults = append(faults, a.asApplied(now))
 		}
 	}
@@ -111,12 +111,12 @@ func (inj *Injector) Owes(kinds []string) bool {
 }
 
 // hasTested reports whether the attempt applied a fault of the given kind, which has ended or has been in force for
-// minTimeInForce.
+// minTimeActive.
 func (a *attempt) hasTested(kind string, now time.Duration) bool {
 	if !a.isApplied() || cmp.Or(a.part, a.fault).Kind() != kind {
 		return false
 	}
-	return a.ended != never || now-a.injected >= min(a.step.For, minTimeInForce)
+	return a.ended != never || now-a.injected >= min(a.step.For, minTimeActive)
 }
 
 // Touched lets the caller find out whether a fault has disturbed node n during some period. A fault counts if it

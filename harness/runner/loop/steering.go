@@ -122,7 +122,7 @@ func (s *steering) Next(v workloads.View) workloads.Next {
 	}
 	s.open[next.Client.Process] = steeredRequest{slot: next.Client.Slot}
 	switch {
-	case next.Input.F.Looks():
+	case next.Input.F.IsRead():
 	case s.canRead && s.mustRead(next, v.Now):
 		next.Input = s.readInPlaceOf(next.Input)
 	case next.Input.F == history.Txn && s.mustOnlyRead(next, v.Now):

@@ -9,7 +9,7 @@ import (
 )
 
 // targetsOf returns the nodes that a bound fault is aimed at, and the links that it affects, for
-// [history.Span]. A fault that names no node has no targets.
+// [history.FaultInterval]. A fault that names no node has no targets.
 func targetsOf(f nemesis.Fault) (targets []history.NodeID, links [][2]history.NodeID) {
 	d := f.Damage()
 	for _, l := range slices.Concat(d.Links, d.Shaped) {

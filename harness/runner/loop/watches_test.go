@@ -114,11 +114,11 @@ func (c *watchedCluster) Restart(_ context.Context, nodes ...history.NodeID) err
 	return nil
 }
 
-func (c *watchedCluster) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
+func (c *watchedCluster) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
 	if c.down[n] {
-		return cluster.Condition{Motion: cluster.Stopped}, nil
+		return cluster.NodeState{State: cluster.Stopped}, nil
 	}
-	return cluster.Condition{Motion: cluster.Running}, nil
+	return cluster.NodeState{State: cluster.Running}, nil
 }
 
 type silentRecorder struct{ Recorder }

@@ -102,7 +102,7 @@ func (s *System) statusByClaims(ctx context.Context, at cluster.Node) (cluster.S
 	if err != nil {
 		return cluster.Status{}, err
 	}
-	return cluster.Status{Node: at.ID, Leads: leads, Leader: s.claims.leaderFor(at.ID, time.Time{})}, nil
+	return cluster.Status{Node: at.ID, IsLeader: leads, Leader: s.claims.leaderFor(at.ID, time.Time{})}, nil
 }
 
 // leaderByClaims returns a node that says it is the leader, or an error if no node says so. It uses a recent

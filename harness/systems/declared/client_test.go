@@ -205,7 +205,7 @@ objects:
 	_ = sys.Ready(t.Context(), at)
 	status, err := sys.(cluster.LeaderView).Status(t.Context(), at)
 	require.NoError(t, err)
-	require.Equal(t, cluster.Status{Node: "n1", Leader: "n1", Term: 7, Leads: true}, status)
+	require.Equal(t, cluster.Status{Node: "n1", Leader: "n1", Term: 7, IsLeader: true}, status)
 }
 
 func TestNonJSONValueErrorSuggestsFix(t *testing.T) {

@@ -43,7 +43,7 @@ leader: {command: [echo, '{"leader": "n1", "term": 4}'], leader: leader, term: t
 
 	status, err := sys.(cluster.LeaderView).Status(t.Context(), askedNode)
 	require.NoError(t, err)
-	require.Equal(t, cluster.Status{Node: "n1", Leader: "n1", Term: 4, Leads: true}, status)
+	require.Equal(t, cluster.Status{Node: "n1", Leader: "n1", Term: 4, IsLeader: true}, status)
 }
 
 func TestMissingCommandIsNotWaitedFor(t *testing.T) {
@@ -83,7 +83,7 @@ done`), 0o644))
 	require.NoError(t, sys.Ready(t.Context(), askedNode))
 	status, err := sys.(cluster.LeaderView).Status(t.Context(), askedNode)
 	require.NoError(t, err)
-	require.True(t, status.Leads)
+	require.True(t, status.IsLeader)
 	starts, err := os.ReadFile(filepath.Join(folder, "starts"))
 	require.NoError(t, err)
 	require.Equal(t, "\n", string(starts), "a program that is slow to start is not started again")

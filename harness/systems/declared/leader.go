@@ -34,10 +34,10 @@ func (l leaderSystem) Status(ctx context.Context, at cluster.Node) (cluster.Stat
 		ask = l.statusByClaims
 	}
 	status, err := ask(ctx, at)
-	if err == nil && !status.Leads {
+	if err == nil && !status.IsLeader {
 		l.incumbents.Delete(at.ID)
 	}
-	if err == nil && status.Leads && status.Leader == at.ID {
+	if err == nil && status.IsLeader && status.Leader == at.ID {
 		l.incumbents.Store(at.ID, true)
 	}
 	return status, err
@@ -56,9 +56,9 @@ func (l leaderSystem) statusByName(ctx context.Context, at cluster.Node) (cluste
 		status.UnknownLeader = protocol.Truncate(l.d.Redact(given))
 	}
 
-	status.Leads = status.Leader == at.ID
+	status.IsLeader = status.Leader == at.ID
 	if claims := l.d.Leader.Claims; claims != nil {
-		status.Leads = l.ExpectOK(ctx, at, claims) == nil
+		status.IsLeader = l.ExpectOK(ctx, at, claims) == nil
 	}
 	return status, nil
 }

@@ -31,14 +31,14 @@ func TestStatusReportsLogPosition(t *testing.T) {
 	status, err := ask(`{"leader": "n1", "term": 3, "log": {"commit": 7, "last": 9, "applied": 6}, "data": {"x": 1}}`)
 	require.NoError(t, err)
 	require.Equal(t, cluster.Status{
-		Node:    "n1",
-		Leader:  "n1",
-		Term:    3,
-		Leads:   true,
-		Commit:  7,
-		Last:    9,
-		Applied: 6,
-		State:   `{"x":1}`,
+		Node:     "n1",
+		Leader:   "n1",
+		Term:     3,
+		IsLeader: true,
+		Commit:   7,
+		Last:     9,
+		Applied:  6,
+		State:    `{"x":1}`,
 	}, status)
 
 	long := strings.Repeat("a", 100)
@@ -119,6 +119,6 @@ func TestANATSLeaderIsKnownByItsServerName(t *testing.T) {
 		status, err := view.Status(t.Context(), at)
 		require.NoError(t, err)
 		require.Equal(t, leader.ID, status.Leader)
-		require.Equal(t, at.ID == leader.ID, status.Leads)
+		require.Equal(t, at.ID == leader.ID, status.IsLeader)
 	}
 }

@@ -104,7 +104,7 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 	}
 	e.Is = is
 	if why, ok := errors.AsType[*protocol.UnclearError](err); ok {
-		if is == "refused" || is == "ok" && (in.F.Tells() || in.F == history.Txn) {
+		if is == "refused" || is == "ok" && (in.F.RequiresResult() || in.F == history.Txn) {
 			why.Unreadable = history.ValueUnreadable
 			why.Advice = `if the store gave no value, the client program must answer {"is": "info"}`
 		}

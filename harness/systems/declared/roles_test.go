@@ -135,7 +135,7 @@ func TestStatusByClaimsFollowsAFailover(t *testing.T) {
 			for _, n := range store.nodes {
 				status, err := sys.Status(t.Context(), n)
 				require.NoError(t, err)
-				require.Equal(t, status.Leader == n.ID, status.Leads)
+				require.Equal(t, status.Leader == n.ID, status.IsLeader)
 				named = append(named, status.Leader)
 			}
 		}

@@ -47,7 +47,7 @@ func (r *route) invoke(ctx context.Context, f history.Func, ask askFunc) (histor
 	if errors.Is(err, cluster.ErrNotLeader) {
 		return r.s.askOtherNodes(ctx, f, at, err, ask)
 	}
-	if err == nil && !f.Looks() {
+	if err == nil && !f.IsRead() {
 		r.s.likelyLeader.Store(&at.ID)
 	}
 	return out, err

@@ -52,7 +52,7 @@ func convertStatus(s api.Status) cluster.Status {
 	}
 	return cluster.Status{
 		Node: history.NodeID(s.ID), Leader: history.NodeID(s.Leader), Term: s.Term,
-		Leads:     s.Role == raft.Leader.String(),
+		IsLeader:  s.Role == raft.Leader.String(),
 		Candidate: s.Role == raft.Candidate.String(), First: s.FirstIndex, LastTerm: s.LastTerm,
 		Commit: s.Commit, Applied: s.Applied, Last: s.LastIndex, State: s.StateHash,
 		Configuration: s.ConfigurationIndex, Members: members, Snapshots: s.SnapshotsInstalled,

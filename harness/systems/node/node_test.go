@@ -170,7 +170,7 @@ func TestStatusSaysWhoLeads(t *testing.T) {
 	status, err := System{}.Status(t.Context(), nodeAt(addr))
 	require.NoError(t, err)
 	require.Equal(t, cluster.Status{
-		Node: "n2", Leader: "n2", Term: 7, Leads: true, Commit: 9, Applied: 8, Last: 10, State: "00000000000000ff",
+		Node: "n2", Leader: "n2", Term: 7, IsLeader: true, Commit: 9, Applied: 8, Last: 10, State: "00000000000000ff",
 		Configuration: 4, Members: []cluster.Member{{Node: "n2", Voter: true}, {Node: "n3"}}, Snapshots: 2,
 	}, status)
 }

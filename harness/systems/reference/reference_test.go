@@ -168,7 +168,7 @@ func runSteps(
 		if next == nil {
 			return out, err
 		}
-		require.True(t, step.Looks || step.Command.Op == kv.CompareAndSet || step.Command.Op == kv.Transact)
+		require.True(t, step.IsRead || step.Command.Op == kv.CompareAndSet || step.Command.Op == kv.Transact)
 		step = *next
 	}
 }

@@ -17,11 +17,11 @@ type Step struct {
 	Query   *kv.Query  // the request, if not nil
 	Watch   *kv.Watch  // the request, if not nil
 	Command kv.Command // the request, if Query and Watch are nil
-	// The Looks field is true for a read-only request that comes before the operation has written anything, like
+	// The IsRead field is true for a read-only request that comes before the operation has written anything, like
 	// the read in a read-modify-write. If such a request fails or times out, the operation has definitely had no
 	// effect.
-	Looks bool
-	after continuation
+	IsRead bool
+	after  continuation
 }
 
 // continuation takes the result of a step, and returns either the next step or the operation's outcome. See Step.After.
@@ -42,7 +42,7 @@ func (s Step) After(r kv.Result) (next *Step, out history.Output, err error) { r
 // The result wraps cluster.ErrNoEffect if the operation certainly had no effect. That is the case if
 // definite is true, or if the step only reads (s.Looks).
 func (s Step) Failure(err error, definite bool) error {
-	if definite || s.Looks {
+	if definite || s.IsRead {
 		return fmt.Errorf("%w: %w", err, cluster.ErrNoEffect)
 	}
 	return err
@@ -154,5 +154,5 @@ func readModifyWrite(
 			}}, history.Output{}, nil
 		}
 	}
-	return Step{Query: &kv.Query{Key: key}, Looks: true, after: try(maxAttempts)}
+	return Step{Query: &kv.Query{Key: key}, IsRead: true, after: try(maxAttempts)}
 }

@@ -81,7 +81,7 @@ func transfer(in history.Input) (Step, error) {
 	var try func(left int) Step
 	try = func(left int) Step {
 		look := kv.Prefix(accountKey(in.Key, ""))
-		return Step{Query: &look, Looks: true, after: func(r kv.Result) (*Step, history.Output, error) {
+		return Step{Query: &look, IsRead: true, after: func(r kv.Result) (*Step, history.Output, error) {
 			if left == 0 {
 				return nil, history.Output{}, refusal("the accounts were changed by others %d times meanwhile",
 					maxAttempts)

@@ -21,7 +21,7 @@ func watch(in history.Input) (Step, error) {
 		return Step{}, errors.New("a watch begins after a revision, a whole number that is not negative")
 	}
 	q := kv.Query{Key: in.Key}
-	return Step{Query: &q, Looks: true, after: func(r kv.Result) (*Step, history.Output, error) {
+	return Step{Query: &q, IsRead: true, after: func(r kv.Result) (*Step, history.Output, error) {
 		if r.Revision <= after {
 			return nil, history.Output{Value: history.List()}, nil
 		}
@@ -34,7 +34,7 @@ func watch(in history.Input) (Step, error) {
 //
 // "seen" holds the changes that the operation has received so far.
 func continueWatch(w kv.Watch, until uint64, seen []history.Version) *Step {
-	return &Step{Watch: &w, Looks: true, after: func(r kv.Result) (*Step, history.Output, error) {
+	return &Step{Watch: &w, IsRead: true, after: func(r kv.Result) (*Step, history.Output, error) {
 		seen := slices.Clone(seen)
 		for _, e := range r.Events {
 			seen = append(seen, history.Version{Revision: e.Revision, Value: history.Value(e.Value)})
@@ -49,7 +49,7 @@ func continueWatch(w kv.Watch, until uint64, seen []history.Version) *Step {
 // follow returns the request for the next changes of a lasting watch. The node answers from its own state.
 func follow(in history.Input) Step {
 	w := kv.Watch{Query: kv.Prefix(in.Key), After: in.Value.Cursor().After}
-	return Step{Watch: &w, Looks: true, after: finishWith(func(r kv.Result) (history.Output, error) {
+	return Step{Watch: &w, IsRead: true, after: finishWith(func(r kv.Result) (history.Output, error) {
 		var all []history.Change
 		for _, e := range r.Events {
 			all = append(all, history.Change{Revision: e.Revision, Key: e.Key, Value: history.Value(e.Value)})

@@ -189,7 +189,7 @@ func TestNemesisEventsBecomeFaults(t *testing.T) {
 		{:process :nemesis, :type :info, :f :pause, :value nil, :time 10}
 		{:process :nemesis, :type :info, :f :pause, :value nil, :time 11, :error "no such node"}`), edn.Options{})
 	require.NoError(t, err)
-	require.Equal(t, []history.Span{
+	require.Equal(t, []history.FaultInterval{
 		{ID: 1, Kind: "partition", Text: `start-partition [:isolated {"n1" #{"n2"}}]`, From: 0, Seen: 2, To: 7, Start: 1, SeenAt: 3, End: 8},
 		{ID: 2, Kind: "kill", Text: `kill {"n1" :killed}`, From: 1, Seen: 3, To: 5, Start: 2, SeenAt: 4, End: 6},
 		{ID: 3, Kind: "pause", Text: "pause (ended with an error)", From: 9, Seen: 10, To: history.Never, Start: 10, SeenAt: 11, End: 10},

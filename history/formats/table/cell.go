@@ -59,7 +59,7 @@ func (c *cell) isEmpty() bool { return c.value == `""` && !c.isQuoted }
 // just a placeholder, so the cell is blank. For a read, null is a real result: the read found nothing.
 func (c *cell) isBlank(f history.Func) bool {
 	if c.value == "null" {
-		return !f.Tells()
+		return !f.RequiresResult()
 	}
 	return c.value == "" || c.isEmpty()
 }

@@ -94,14 +94,14 @@ func encodeRows(h history.History) func(func(*encodedRow) bool) {
 	}
 }
 
-// certainFaults trims each fault to the period in which it was certainly in force (see history.Span.Certain).
+// certainFaults trims each fault to the period in which it was certainly in force (see history.FaultInterval.Certain).
 // It returns the trimmed faults in the order in which they begin.
-func certainFaults(faults []history.Span) []history.Span {
-	all := make([]history.Span, len(faults))
+func certainFaults(faults []history.FaultInterval) []history.FaultInterval {
+	all := make([]history.FaultInterval, len(faults))
 	for i, s := range faults {
 		all[i] = s.Certain()
 	}
-	slices.SortFunc(all, func(a, b history.Span) int { return cmp.Compare(a.From, b.From) })
+	slices.SortFunc(all, func(a, b history.FaultInterval) int { return cmp.Compare(a.From, b.From) })
 	return all
 }
 
@@ -142,7 +142,7 @@ func encodeOp(op *history.Op, endPosition int) *encodedRow {
 }
 
 // encodeFault writes a fault as an operation of the client "nemesis". Its key is the fault's number.
-func encodeFault(s *history.Span) *encodedRow {
+func encodeFault(s *history.FaultInterval) *encodedRow {
 	return &encodedRow{
 		roleClient: "nemesis", roleFunction: formatLabel(s.Kind), roleKey: strconv.Itoa(s.ID),
 		roleValue: formatLabel(s.Text), roleStatus: "info",

@@ -28,7 +28,7 @@ func TestEncodeRoundTrip(t *testing.T) {
 			for i, s := range h.Faults {
 				h.Faults[i] = s.Certain()
 			}
-			slices.SortFunc(h.Faults, func(a, b history.Span) int { return a.From - b.From })
+			slices.SortFunc(h.Faults, func(a, b history.FaultInterval) int { return a.From - b.From })
 			require.Equal(t, h, again, text.String())
 		}
 	})
@@ -46,7 +46,7 @@ web-3,read,,1,4,5
 	require.NoError(t, err)
 	names := func(h history.History) (all []string) {
 		for _, op := range h.Ops {
-			all = append(all, op.Who())
+			all = append(all, op.ClientName())
 		}
 		return all
 	}

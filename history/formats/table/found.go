@@ -45,7 +45,7 @@ func (l *layout) parseFound(text string) (outcome, error) {
 
 // applyFound replaces the zero value that a read returns for an absent key with null.
 func (r *row) applyFound(f history.Func) {
-	if r.found != outcomeNotFound || !f.Tells() || f.Asks() {
+	if r.found != outcomeNotFound || !f.RequiresResult() || f.TakesArgument() {
 		return
 	}
 	for _, c := range []*cell{&r.value, &r.result} {
@@ -58,10 +58,10 @@ func (r *row) applyFound(f history.Func) {
 // contradictsFound reports whether the row's found flag says something that its operation does not. A false is
 // the zero value of a function that has no use for the flag, but it may mean that a compare-and-set was refused.
 func (l *layout) contradictsFound(r *row, f history.Func) bool {
-	if l.has(roleSwapped) && (f == history.CAS || !f.Tells() && l.column[roleFound] == l.column[roleSwapped]) {
+	if l.has(roleSwapped) && (f == history.CAS || !f.RequiresResult() && l.column[roleFound] == l.column[roleSwapped]) {
 		return false // see table.applySwapFlag
 	}
-	if r.found != outcomeNone && !f.Tells() {
+	if r.found != outcomeNone && !f.RequiresResult() {
 		zero, _ := l.parseFound("false")
 		return r.found != zero || (r.found == outcomeNotFound && f == history.CAS && r.status == outcomeNone)
 	}

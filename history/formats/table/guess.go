@@ -127,7 +127,7 @@ func (s *sample) formatColumnsFlag(l *layout, given, lacking []role, placeholder
 func (s *sample) isRequestColumn(l *layout, column int) bool {
 	blank := false
 	for _, row := range s.rows {
-		cell, hasArgument := cellAt(row, column), s.function(l.cell(row, roleFunction)).Asks()
+		cell, hasArgument := cellAt(row, column), s.function(l.cell(row, roleFunction)).TakesArgument()
 		if hasArgument && isNullOrStatus(cell) && column < len(row) {
 			return false
 		}
@@ -141,7 +141,7 @@ func (s *sample) isRequestColumn(l *layout, column int) bool {
 // cell may still hold null, or a status word such as "ok".
 func (s *sample) isResultColumn(l *layout, column int) bool {
 	return s.hasData(column) && !slices.ContainsFunc(s.rows, func(row []string) bool {
-		return s.function(l.cell(row, roleFunction)).Asks() && !isNullOrStatus(cellAt(row, column))
+		return s.function(l.cell(row, roleFunction)).TakesArgument() && !isNullOrStatus(cellAt(row, column))
 	})
 }
 

@@ -55,7 +55,7 @@ func (t *table) recordUnused(o *operation) {
 		})
 	}
 	o.spare = nil
-	if o.isRejected && o.outcome == outcomeUnknown && !o.f.Looks() {
+	if o.isRejected && o.outcome == outcomeUnknown && !o.f.IsRead() {
 		t.assembler.Ignore(history.Ignored{
 			What: `the outcome "rejected"`, Line: o.line, Decisive: true,
 			Remedy: "Write fail if such an operation certainly had no effect, or info if it may have had one.",

@@ -120,12 +120,12 @@ func (i *interpreter) interpret(r *row) (o operation, err error) {
 	// Take care when reordering the rules below, or those in the helper functions. A row often matches several
 	// rules, and their order decides which one applies.
 	f := i.resolveFunc(r.function)
-	if r.wasPresent && f.Asks() && !f.Tells() {
+	if r.wasPresent && f.TakesArgument() && !f.RequiresResult() {
 		return o, fmt.Errorf("the status says that the key was there, but not whether the %s took effect; "+
 			"write ok, fail (it had no effect) or info (unknown)", clip(r.function))
 	}
 	isLock := f == history.Acquire || f == history.Release
-	isZeroFilled := i.isZeroFilled && !f.Asks() && r.value.value == "0"
+	isZeroFilled := i.isZeroFilled && !f.TakesArgument() && r.value.value == "0"
 	isQuotedBlank := r.value.isEmpty() && (isLock || f == history.Delete || isControl(r.function))
 	if isZeroFilled || isQuotedBlank {
 		r.value = cell{} // a placeholder
@@ -207,7 +207,7 @@ func (i *interpreter) unusedRoles(r *row, o *operation) (roles uint32) {
 	hasResult, _ := o.f.Answers()
 	isRequest := r.eventType == "invoke"
 	mayHoldResult := hasResult && !isRequest
-	valueHasMeaning := o.f.Asks() || mayHoldResult
+	valueHasMeaning := o.f.TakesArgument() || mayHoldResult
 	isPlaceholder := r.value.key == r.key || r.value.value == "0"
 	if !valueHasMeaning && !isPlaceholder && r.value.isData() {
 		roles |= 1 << roleValue
@@ -335,7 +335,7 @@ func (i *interpreter) interpretResult(r *row, o *operation) error {
 		i.record(foundNull, r.line)
 		o.outcome = outcomeNotFound
 		return nil
-	case o.f.Asks() && (i.hasStatusColumn || returned.outcome == outcomeNone):
+	case o.f.TakesArgument() && (i.hasStatusColumn || returned.outcome == outcomeNone):
 		return i.interpretArgumentAndResult(r, o)
 	case !i.hasStatusColumn && !i.resultsAreData && returned.outcome != outcomeNone:
 		i.record(readWord, r.line)
@@ -363,7 +363,7 @@ func (i *interpreter) interpretResult(r *row, o *operation) error {
 	}
 	if returned.value != "" {
 		i.record(foundAnything, r.line)
-	} else if o.f.Tells() { // an acquire need not return a token
+	} else if o.f.RequiresResult() { // an acquire need not return a token
 		i.record(foundBlank, r.line)
 	}
 	o.result = returned.value

@@ -288,7 +288,7 @@ func (s *sample) findCompositeKey(l *layout) {
 func (s *sample) hasArguments(l *layout) bool {
 	return s.some(l.column[roleFunction], func(cell string) bool {
 		f := s.function(cell)
-		return f.Asks() && f != history.Acquire && f != history.Release // the argument of these two is optional
+		return f.TakesArgument() && f != history.Acquire && f != history.Release // the argument of these two is optional
 	})
 }
 

@@ -50,5 +50,5 @@ func (l *layout) fitsFunc(rows [][]string, f history.Func) bool {
 	has := func(r role) bool {
 		return slices.ContainsFunc(rows, func(row []string) bool { return !isZeroText(l.cell(row, r)) })
 	}
-	return f != "" && !has(roleExpected) && (!f.Asks() || has(roleValue))
+	return f != "" && !has(roleExpected) && (!f.TakesArgument() || has(roleValue))
 }

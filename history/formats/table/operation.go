@@ -55,7 +55,7 @@ func (o *operation) harnessEvent(ends bool) history.Event {
 // invocation returns the event that begins the operation.
 func (o *operation) invocation() history.Event {
 	e := history.Event{Type: "invoke", F: string(o.f), Key: o.key, Node: o.node}
-	if o.f.Asks() {
+	if o.f.TakesArgument() {
 		e.Value = o.argument
 	}
 	if o.extra != nil {

@@ -156,12 +156,12 @@ func (s *sample) funcsMarkedOK(l *layout) map[history.Func]bool {
 	for _, row := range s.rows {
 		f, text := s.function(l.cell(row, roleFunction)), l.cell(row, l.outcomeRole())
 		outcome, _ := l.parseStatusText(text)
-		if !l.hasStatusColumn && f.Tells() { // 200 or "created" is what the read found
+		if !l.hasStatusColumn && f.RequiresResult() { // 200 or "created" is what the read found
 			outcome = statusWords[normalizeWord(text)]
 		}
 		// A client that received a lock token has clearly acquired the lock, so a token is as good as "ok".
 		isToken := f == history.Acquire && outcome == outcomeNone && !isNullText(text)
-		isData := l.resultsAreData && !l.hasStatusColumn && f.Tells()
+		isData := l.resultsAreData && !l.hasStatusColumn && f.RequiresResult()
 		if !isData && (outcome == outcomeOK || isToken) {
 			all[f] = true
 		}
@@ -173,7 +173,7 @@ func (s *sample) funcsMarkedOK(l *layout) map[history.Func]bool {
 func (s *sample) writesStatusWords(l *layout) bool {
 	return slices.ContainsFunc(s.rows, func(row []string) bool {
 		isWord := statusWords[normalizeWord(l.cell(row, roleValue))] != outcomeNone
-		return isWord && s.function(l.cell(row, roleFunction)).Asks()
+		return isWord && s.function(l.cell(row, roleFunction)).TakesArgument()
 	})
 }
 

@@ -181,7 +181,7 @@ type historyReader struct {
 func (r *historyReader) countPiece(p *history.Piece) {
 	r.readBytes += int64(len(p.Text))
 	if r.sizeBytes > 0 {
-		r.Told = min(1, float64(r.readBytes)/float64(r.sizeBytes))
+		r.FractionAdded = min(1, float64(r.readBytes)/float64(r.sizeBytes))
 	}
 }
 

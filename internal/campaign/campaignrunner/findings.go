@@ -20,7 +20,7 @@ func TallyAll(r campaign.Result, known signature.Known) *tally.Tally {
 }
 
 // Findings returns the groups of findings in s, compared with the earlier summaries. The violations come first, and the
-// runs that starved last.
+// runs that were inconclusive last.
 func Findings(s campaign.Summary, known signature.Known, earlier ...campaign.Summary) []campaign.Remembered {
 	findings := campaign.Compare(s, earlier...)
 
@@ -29,7 +29,7 @@ func Findings(s campaign.Summary, known signature.Known, earlier ...campaign.Sum
 		findings = slices.DeleteFunc(findings, func(g campaign.Remembered) bool { return known.CoversFirst(g.Failures) })
 	}
 
-	gravity := []tally.Outcome{tally.Violated, tally.Undecided, tally.Starved, tally.Passed}
+	gravity := []tally.Outcome{tally.Violated, tally.Undecided, tally.Inconclusive, tally.Passed}
 	slices.SortStableFunc(findings, func(a, b campaign.Remembered) int {
 		return cmp.Compare(slices.Index(gravity, outcomeOf(a)), slices.Index(gravity, outcomeOf(b)))
 	})

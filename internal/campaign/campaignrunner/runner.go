@@ -187,7 +187,7 @@ func (r *Runner) checkHistories(ctx context.Context, files []string, d *campaign
 			break
 		}
 		o.Args = []string{file}
-		o.Starved = false // no history makes up for another
+		o.Inconclusive = false // no history makes up for another
 		all = append(all, o)
 	}
 	return addOutcomes(d, all, func(o matrix.Outcome) campaign.Finding {
@@ -216,9 +216,9 @@ func addOutcomes(d *campaign.Done, all []matrix.Outcome, locate func(matrix.Outc
 			err = cmp.Or(err, fmt.Errorf("%s: %w", f.Replay, runError(o)))
 		case o.Status == matrix.NotOffered:
 			err = cmp.Or(err, usage.Errorf("%s: %s", f.Replay, o.Reason))
-		case o.Starved:
-			if !t.Tolerates(o.Cell.Combination(), tally.Starved) {
-				f.Finder = sweep.ClassStarved
+		case o.Inconclusive:
+			if !t.Tolerates(o.Cell.Combination(), tally.Inconclusive) {
+				f.Finder = sweep.ClassInconclusive
 				addFinding(d, i+1, false, f, o.Run)
 			}
 		case o.Status != matrix.Valid:

@@ -34,7 +34,7 @@ func Execute(ctx context.Context, args []string) matrix.Outcome {
 	}
 	return matrix.Outcome{
 		Status: statuses[code], Reason: tally.Reason(result.Checks), Notes: tally.Notes(result.Checks, result.SearchWarnings()),
-		Violated: tally.ViolatedProperty(result.Checks), Starved: tally.OutcomeOf(result.Checks) == tally.Starved,
+		Violated: tally.ViolatedProperty(result.Checks), Inconclusive: tally.OutcomeOf(result.Checks) == tally.Inconclusive,
 		Operations: result.Counts.Total(), OK: result.Counts.OK, Faults: result.Faults, Lasted: result.Duration,
 		Failures: result.Failures,
 	}

@@ -99,7 +99,7 @@ func TestOnARealCluster(t *testing.T) {
 	broken := map[int]int{}
 	for i := range there.Done {
 		require.Equal(t, here.Done[i].Facts, there.Done[i].Facts)
-		require.Len(t, there.Done[i].Told, 1)
+		require.Len(t, there.Done[i].OutcomeHashes, 1)
 		if n := len(there.Done[i].Broken); n > 0 {
 			broken[i+1] = n
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // WriteJUnit writes the outcomes as JUnit XML, with one test case per outcome. Violation becomes a JUnit
-// failure, Unknown and Failed become errors, and NotOffered becomes a skipped test. So does a starved run
+// failure, Unknown and Failed become errors, and NotOffered becomes a skipped test. So does an inconclusive run
 // that other seeds make up for; see [tally.Tally.Tolerates].
 func WriteJUnit(w io.Writer, name string, all []Outcome) error {
 	t := Tally(all)

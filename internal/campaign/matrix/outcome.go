@@ -49,8 +49,8 @@ type Outcome struct {
 	Took       harness.Duration `json:"took"`             // including setup and teardown
 	Lasted     harness.Duration `json:"lasted"`           // the run alone; with --fail-fast, up to the first violation
 	Run        string           `json:"run,omitempty"`    // the run's directory
-	// Starved is set if the status is Unknown only because too little succeeded. Other seeds can make up for that.
-	Starved bool `json:"starved,omitempty"`
+	// Inconclusive is set if the status is Unknown only because too little succeeded. Other seeds can make up for that.
+	Inconclusive bool `json:"starved,omitempty"`
 	// DiskFull is set if the status is Failed because this machine's disk was full.
 	DiskFull bool     `json:"disk_full,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // see harness.Result.Notes

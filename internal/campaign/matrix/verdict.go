@@ -54,8 +54,8 @@ func (o Outcome) verdict() (tally.Outcome, bool) {
 		return tally.Passed, true
 	case o.Status == Violation:
 		return tally.Violated, true
-	case o.Status == Unknown && o.Starved:
-		return tally.Starved, true
+	case o.Status == Unknown && o.Inconclusive:
+		return tally.Inconclusive, true
 	default:
 		return tally.Undecided, o.Status == Unknown
 	}

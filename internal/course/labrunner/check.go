@@ -9,7 +9,7 @@ import (
 
 // This file decides how a solution is judged: first by the lab's scripts, and then in clusters.
 
-// Grade returns the verdict on a solution, given the finding of [labs.Work.Judge], which may be nil. If needsClusters is
+// Grade returns the verdict on a solution, given the finding of [labs.Work.Check], which may be nil. If needsClusters is
 // set, that verdict is provisional, and [Solution.RunClusters] gives the final one. canSimulate says whether the
 // student has allowed any seeds.
 func Grade(found *labs.Finding, canSimulate bool) (_ checker.Status, needsClusters bool) {

@@ -4,5 +4,5 @@
 // and questions. If you rename or move a function that a lab lists, update the lab.
 //
 // Lab.Start copies the source tree and replaces the listed functions with stubs, so a lab never drifts from
-// the real code. Work.Judge builds the student's version and checks the rules one by one.
+// the real code. Work.Check builds the student's version and checks the rules one by one.
 package labs

@@ -16,7 +16,7 @@ import (
 )
 
 // Work is a student's working copy for one lab: a copy of the source tree, in which the student fills in the
-// stubs. Lab.Start creates it, Open finds it again, and Judge checks it.
+// stubs. Lab.Start creates it, Open finds it again, and Check checks it.
 type Work struct {
 	Lab  Lab
 	Root string // the source tree that was copied

@@ -54,7 +54,7 @@ func (c *Caller) calls() map[string]func(arguments string) (any, error) {
 	p := c.Player
 	return map[string]func(string) (any, error){
 		"frame":    func(string) (any, error) { return p.Frame(), nil },
-		"judge":    func(string) (any, error) { return p.Judge(), nil },
+		"judge":    func(string) (any, error) { return p.Check(), nil },
 		"link":     func(string) (any, error) { return p.Link() },
 		"failure":  func(string) (any, error) { return p.Failure(c.Version), nil },
 		"step":     func(string) (any, error) { p.Step(); return nil, nil },

@@ -31,7 +31,7 @@ func Promises(text string, linearizable checker.Property) ([]Promise, error) {
 	}
 	ctx := context.Background()
 	var all []Promise
-	for _, v := range consistency.Judge(ctx, h, history.Initial{}, linearizable.Check(ctx, h, checker.Limits{}),
+	for _, v := range consistency.Check(ctx, h, history.Initial{}, linearizable.Check(ctx, h, checker.Limits{}),
 		checker.Limits{}).Verdicts {
 		p := Promise{Model: v.Model, Meaning: consistency.Meaning(v.Model), Status: v.Status.String(), Reason: v.Reason}
 		for _, op := range v.Ops {

@@ -64,7 +64,7 @@ func sampleSession(t *testing.T) *Player {
 	require.NoError(t, p.Do(Action{Do: "heal", Fault: 1}))
 	golden.Says(t, p.Do(Action{Do: "heal", Fault: 1}))
 	runUntil(t, p, func(f Frame) bool { return f.Servers[0].Applied == f.Servers[4].Applied })
-	require.Equal(t, Verdict{Status: "valid"}, p.Judge())
+	require.Equal(t, Verdict{Status: "valid"}, p.Check())
 	return p
 }
 

@@ -31,9 +31,9 @@ type Refusal struct {
 	Reason string `json:"reason"`
 }
 
-// Judge checks the history so far against the workload's property. The result is cached until another operation
+// Check checks the history so far against the workload's property. The result is cached until another operation
 // completes.
-func (p *Player) Judge() Verdict {
+func (p *Player) Check() Verdict {
 	h := p.session.History()
 	if n := countCompleted(h); n != p.checkedOps {
 		p.checkedOps = n

@@ -28,7 +28,7 @@ var lossClauses = []clause{
 	}},
 	{" showed it", func(c claim) bool { return sees(c.last(), c.subject().In.Value) }},
 	{"<in the end|with all faults healed><,|> {op}", func(c claim) bool {
-		return every(c.Faults, func(f history.Span) bool { return f.To < c.last().Invoke })
+		return every(c.Faults, func(f history.FaultInterval) bool { return f.To < c.last().Invoke })
 	}},
 	{", {d} later, does not show it: it found {result}", func(c claim) bool {
 		return isGap(c.d[0], c.back(2), c.last()) && !c.shows(c.last(), c.subject())
@@ -132,7 +132,7 @@ var lossClauses = []clause{
 			}
 		}
 		return every(strings.Split(c.text, "; "), func(text string) bool {
-			return slices.ContainsFunc(c.faultsDuring(first, last), func(f history.Span) bool {
+			return slices.ContainsFunc(c.faultsDuring(first, last), func(f history.FaultInterval) bool {
 				return text == f.Text || text == f.Text+" at "+stamp(f.Start)
 			})
 		})
@@ -156,8 +156,8 @@ func (c claim) isTimed(d time.Duration) bool {
 }
 
 // faultsDuring returns the faults that were in force at some time from the start of a to the end of b.
-func (c claim) faultsDuring(a, b history.Op) []history.Span {
-	return filter(c.Faults, func(f history.Span) bool { return f.To > a.Invoke && f.From < b.Complete })
+func (c claim) faultsDuring(a, b history.Op) []history.FaultInterval {
+	return filter(c.Faults, func(f history.FaultInterval) bool { return f.To > a.Invoke && f.From < b.Complete })
 }
 
 func (c claim) isSum() bool {
@@ -170,7 +170,7 @@ func (c claim) shows(read, write history.Op) bool { return !c.isSum() && sees(re
 // lastReads returns the last successful read of the key on each node.
 func (c claim) lastReads() (last []history.Op) {
 	for _, op := range slices.Backward(c.onKey()) {
-		isRead := succeeded(op) && (op.Looked() || op.In.F == history.Drain) && op.In.F != history.Watch
+		isRead := succeeded(op) && (op.WasReadOnly() || op.In.F == history.Drain) && op.In.F != history.Watch
 		if isRead && !slices.ContainsFunc(last, func(later history.Op) bool { return later.Node == op.Node }) {
 			last = append(last, op)
 		}

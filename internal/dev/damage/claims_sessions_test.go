@@ -81,7 +81,7 @@ var transactionClauses = []clause{
 		return c.last() == c.headline[0] && stepsTold+c.n[0] == c.n[1] && c.n[1] <= int64(len(c.Ops))
 	}},
 	{"{T} came before {T} in the same session", func(c claim) bool {
-		return c.back(2).Who() == c.last().Who() && c.back(2).Invoke < c.last().Invoke
+		return c.back(2).ClientName() == c.last().ClientName() && c.back(2).Invoke < c.last().Invoke
 	}},
 	{"{T} had committed before {T} began", func(c claim) bool { return inRealTime(c.back(2), c.last()) }},
 

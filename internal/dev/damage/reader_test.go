@@ -72,7 +72,7 @@ type claim struct {
 	d, k  []string
 	noun  string
 	text  string
-	fault history.Span
+	fault history.FaultInterval
 }
 
 // subject returns the first operation of the sentence, or else of the headline.
@@ -296,7 +296,7 @@ func (c claim) matchClients(text string, found func(rest string, c claim)) {
 		return
 	}
 	names := slices.Sorted(slices.Values(digits.FindAllString(list, -1)))
-	nameOf := func(op history.Op) string { return digits.FindString(op.Who()) }
+	nameOf := func(op history.Op) string { return digits.FindString(op.ClientName()) }
 	theirs := filter(c.Ops, func(op history.Op) bool { return c.drawn[op.ID] && slices.Contains(names, nameOf(op)) })
 
 	for subset := 1; subset < 1<<min(len(theirs), drawnMax); subset++ {
@@ -345,8 +345,8 @@ func (c claim) namesOf(placeholder string, op history.Op, text string) (names []
 	keyless := op
 	keyless.In.Key = ""
 
-	switch _, isByClient := cutPhrase(text, op.Who()); {
-	case placeholder == "{next}" && op.Who() == c.last().Who() && op.Invoke > c.last().Invoke, placeholder == "{some}" && isOnKey:
+	switch _, isByClient := cutPhrase(text, op.ClientName()); {
+	case placeholder == "{next}" && op.ClientName() == c.last().ClientName() && op.Invoke > c.last().Invoke, placeholder == "{some}" && isOnKey:
 		return []string{""}
 	case placeholder == "{T}":
 		for _, role := range c.shown.Cast {
@@ -360,11 +360,11 @@ func (c claim) namesOf(placeholder string, op history.Op, text string) (names []
 	case !isByClient:
 		return nil
 	case placeholder == "{who}":
-		return []string{op.Who()}
+		return []string{op.ClientName()}
 	case placeholder == "{claim}" && isOnKey:
 		return []string{op.Claim()}
 	case placeholder == "{answer}" && isOnKey:
-		return []string{op.Who() + "'s " + keyless.String() + op.On()}
+		return []string{op.ClientName() + "'s " + keyless.String() + op.On()}
 	case placeholder != "{op}":
 		return nil
 	}
@@ -379,7 +379,7 @@ func (c claim) namesOf(placeholder string, op history.Op, text string) (names []
 	}
 	slices.Sort(requests)
 	for _, request := range slices.Compact(requests) {
-		names = append(names, op.Who()+"'s "+request+op.On())
+		names = append(names, op.ClientName()+"'s "+request+op.On())
 	}
 	return names
 }

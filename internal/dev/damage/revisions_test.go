@@ -291,7 +291,7 @@ func (e *explanation) earliestMoment(op history.Op, from uint64, showsBatches bo
 
 	// The store has reached any revision that an answer names. Only for data must it also be that of the data.
 	named := namedRevision(op)
-	if named > 0 && op.In.F.Looks() && op.Out.Value != history.Absent && !isState(named) {
+	if named > 0 && op.In.F.IsRead() && op.Out.Value != history.Absent && !isState(named) {
 		return 0, false
 	}
 	for revision := from; revision <= e.top; revision++ {

@@ -107,11 +107,11 @@ func (c *virtualCluster) Restart(context.Context, ...history.NodeID) error {
 	return nil
 }
 
-func (c *virtualCluster) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
+func (c *virtualCluster) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
 	if c.down[n] {
-		return cluster.Condition{Motion: cluster.Stopped}, nil
+		return cluster.NodeState{State: cluster.Stopped}, nil
 	}
-	return cluster.Condition{Motion: cluster.Running}, nil
+	return cluster.NodeState{State: cluster.Running}, nil
 }
 
 // Cut drops the test packets of the links. It has no effect on the store, unless serve looks at isCut.
@@ -131,7 +131,7 @@ func (c *virtualCluster) TestLinks(
 	for _, l := range links {
 		r := cluster.LinkResult{Link: l, Sent: t.Packets}
 		if !c.isCut {
-			r.Heard = t.Packets
+			r.Received = t.Packets
 		}
 		results = append(results, r)
 	}

@@ -163,7 +163,7 @@ func (s *GeneratedStore) findUnreadableKey() string {
 	changed := map[string]bool{}
 	for _, c := range s.calls {
 		for _, m := range steps(c.Input) {
-			changed[m.Key] = changed[m.Key] || c.Err == nil && hasEffect(c.Input, c.Output) && !m.F.Looks() && !m.F.SpansKeys()
+			changed[m.Key] = changed[m.Key] || c.Err == nil && hasEffect(c.Input, c.Output) && !m.F.IsRead() && !m.F.SpansKeys()
 		}
 	}
 

@@ -130,7 +130,7 @@ func (c *generatedCluster) Ready(_ context.Context, n history.NodeID) error {
 	return err
 }
 
-func (c *generatedCluster) Inspect(_ context.Context, n history.NodeID) (cluster.Condition, error) {
+func (c *generatedCluster) Inspect(_ context.Context, n history.NodeID) (cluster.NodeState, error) {
 	return c.store.Condition(n), nil
 }
 

@@ -242,7 +242,7 @@ func (s *GeneratedStore) canJoinBatch(key string) (can bool) {
 // commit stores the objects that a request has changed.
 func (s *GeneratedStore) commit(r Request, changed objects) {
 	for _, m := range steps(r.Input) {
-		if !m.F.Looks() {
+		if !m.F.IsRead() {
 			s.data[m.Key] = append(s.data[m.Key], snapshot{*changed[m.Key], s.now})
 		}
 		if m.F == history.Write && s.flaw.isTriggered && s.design.Flaw.Keys == UnwrittenKeys {
@@ -347,11 +347,11 @@ func (s *GeneratedStore) Reconnect() {
 func (s *GeneratedStore) Maintain() { s.trigger(Maintenance) }
 
 // Condition returns the state of a node's process.
-func (s *GeneratedStore) Condition(n history.NodeID) cluster.Condition {
+func (s *GeneratedStore) Condition(n history.NodeID) cluster.NodeState {
 	if s.nodes[n].isDown {
-		return cluster.Condition{Motion: cluster.Stopped}
+		return cluster.NodeState{State: cluster.Stopped}
 	}
-	return cluster.Condition{Motion: cluster.Running, Lives: fmt.Sprint(s.nodes[n].starts)}
+	return cluster.NodeState{State: cluster.Running, Lives: fmt.Sprint(s.nodes[n].starts)}
 }
 
 // Status returns what a node says about the leader. A flaw never shows here.
@@ -361,7 +361,7 @@ func (s *GeneratedStore) Status(n history.NodeID) (cluster.Status, error) {
 	}
 	status := cluster.Status{Node: n, Term: s.term}
 	if s.hasLeader() && !s.nodes[n].isCutOff {
-		status.Leader, status.Leads = s.leader, n == s.leader
+		status.Leader, status.IsLeader = s.leader, n == s.leader
 	}
 	return status, nil
 }

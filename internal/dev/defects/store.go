@@ -138,7 +138,7 @@ func (s *Store) Do(r Request) (history.Output, error) {
 
 // step performs an operation on one key. objects holds the keys that earlier steps of the same transaction have used.
 func (s *Store) step(r Request, readOnly bool, objects map[string]*object) (history.Output, error) {
-	if prefix, ok := strings.CutSuffix(r.Key, "k2"); ok && s.defect == MixesKeys && r.F.Looks() {
+	if prefix, ok := strings.CutSuffix(r.Key, "k2"); ok && s.defect == MixesKeys && r.F.IsRead() {
 		r.Key = prefix + "k1"
 	}
 	if objects[r.Key] == nil {
@@ -154,7 +154,7 @@ func (s *Store) step(r Request, readOnly bool, objects map[string]*object) (hist
 		r.revision = o.revision + 1
 	}
 	out, err := o.apply(r)
-	if err == nil && !r.F.Looks() && (r.F != history.CAS || out.Swapped) {
+	if err == nil && !r.F.IsRead() && (r.F != history.CAS || out.Swapped) {
 		s.record(r)
 	}
 	if s.defect == Garbles && !s.struck && r.At >= lag/2 {

@@ -37,7 +37,7 @@ var selectionPattern = regexp.MustCompile(`→ ([\d,]+) elements?(?:, with (.*?)
 
 // describes reports whether op has the row's client, final outcome, arguments and result.
 func (r row) describes(op history.Op) bool {
-	if r.who != op.Who()+op.On() || r.hasOutcome() == (op.Outcome == history.Unknown) {
+	if r.who != op.ClientName()+op.On() || r.hasOutcome() == (op.Outcome == history.Unknown) {
 		return false
 	}
 	if r.hasOutcome() && (!isStamp(r.to, op.End) || (r.outcome == "ok") != (op.Outcome == history.OK)) {
@@ -210,7 +210,7 @@ func readBy(op history.Op) (all []stored) {
 // writes reports whether op asked to store s.
 func writes(op history.Op, s stored) bool {
 	if op.In.F != history.Txn {
-		return !op.In.F.Looks() && stored{op.In.Key, op.In.Value} == s
+		return !op.In.F.IsRead() && stored{op.In.Key, op.In.Value} == s
 	}
 	for m := range op.In.Value.Micros() {
 		if m.F != history.Read && (stored{m.Key, m.Value}) == s {

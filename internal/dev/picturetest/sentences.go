@@ -61,7 +61,7 @@ func findMentions(sentence string) (all []mention) {
 // fits reports whether all that m says is true of op.
 func (m mention) fits(op history.Op) bool {
 	isElsewhere := m.node != "" && m.node != string(op.Node)
-	if m.who != op.Who() || isElsewhere || m.at != "" && !isStamp(m.at, op.Start) {
+	if m.who != op.ClientName() || isElsewhere || m.at != "" && !isStamp(m.at, op.Start) {
 		return false
 	}
 	if op.In.F == history.Txn && m.noun != "transaction" { // a sentence may name one of its steps
@@ -94,7 +94,7 @@ func (m mention) fits(op history.Op) bool {
 	case op.Outcome != history.OK:
 		return false
 	case m.verb == "acknowledged":
-		return !op.Looked()
+		return !op.WasReadOnly()
 	case m.verb == "showed it" || op.In.F == history.Txn || op.In.F == history.Watch || op.In.F == history.Follow:
 		return true
 	case op.Out.Swapped:
@@ -188,11 +188,11 @@ func (p *page) isLoss(m []string) bool {
 
 	lastReads := map[history.NodeID]history.Op{}
 	for _, op := range p.history.Ops {
-		isLater := op.Invoke >= red.Invoke && op.Looked() && op.In.F != history.Watch
+		isLater := op.Invoke >= red.Invoke && op.WasReadOnly() && op.In.F != history.Watch
 		if (isLater || op == red) && slices.Contains(readBy(op), stored{write.In.Key, write.In.Value}) {
 			return false
 		}
-		if op.In.Key == write.In.Key && op.Looked() && op.Outcome == history.OK {
+		if op.In.Key == write.In.Key && op.WasReadOnly() && op.Outcome == history.OK {
 			lastReads[op.Node] = op
 		}
 	}
@@ -239,14 +239,14 @@ func (p *page) isUnasked(m []string) bool {
 
 func (p *page) isCalm([]string) bool {
 	red, _ := p.red()
-	return !slices.ContainsFunc(p.history.Faults, func(f history.Span) bool { return f.From < red.Complete && f.To > red.Invoke })
+	return !slices.ContainsFunc(p.history.Faults, func(f history.FaultInterval) bool { return f.From < red.Complete && f.To > red.Invoke })
 }
 
 var timedPattern = regexp.MustCompile(`(?:^|; )(.*?) at ([\d.]+ s)`)
 
 func (p *page) hasFaults(m []string) bool {
 	for _, clause := range timedPattern.FindAllStringSubmatch(m[1], -1) {
-		isRecorded := slices.ContainsFunc(p.history.Faults, func(f history.Span) bool {
+		isRecorded := slices.ContainsFunc(p.history.Faults, func(f history.FaultInterval) bool {
 			return f.Text == clause[1] && (isStamp(clause[2], f.Start) || isStamp(clause[2], f.SeenAt))
 		})
 		if !isRecorded {

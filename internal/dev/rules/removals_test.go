@@ -34,7 +34,7 @@ var reviewedRemovals = map[string]struct {
 	"internal/gosim/launch/run.go":               {2, "in an owner.Dir"},
 	"internal/gosim/overlay/build.go":            {1, "from os.MkdirTemp"},
 	"node/bugs/build.go":                         {1, "from os.MkdirTemp"},
-	"internal/course/labs/judge.go":              {2, "from os.MkdirTemp"},
+	"internal/course/labs/check.go":              {2, "from os.MkdirTemp"},
 	"senkeitest/storetest/replay.go":             {1, "from os.MkdirTemp"},
 	"senkeitest/storetest/storetest.go":          {1, "from os.MkdirTemp"},
 }

@@ -151,7 +151,7 @@ func (c *simulatedCluster) Exited(ctx context.Context, id history.NodeID) error 
 	return nil
 }
 
-func (c *simulatedCluster) Inspect(_ context.Context, id history.NodeID) (is cluster.Condition, _ error) {
+func (c *simulatedCluster) Inspect(_ context.Context, id history.NodeID) (is cluster.NodeState, _ error) {
 	err := c.each("inspect", []history.NodeID{id}, func(n *node) { is = n.condition() })
 	return is, err
 }
@@ -218,7 +218,7 @@ func (c *simulatedCluster) Answers(ctx context.Context, id history.NodeID) error
 	}
 
 	client, host, dial := c.world.Client(), c.nodes[id].host, cluster.LinkTest{Connect: true}
-	if c.world.TestLink(client, host, dial).Heard == 0 || c.world.TestLink(host, client, dial).Heard == 0 {
+	if c.world.TestLink(client, host, dial).Received == 0 || c.world.TestLink(host, client, dial).Received == 0 {
 		return fmt.Errorf("%s is cut off from the clients", id)
 	}
 	return nil

@@ -42,7 +42,7 @@ func main() {
 	var next, nextStopCheck time.Duration
 	ctx, interrupt := context.WithCancel(context.Background())
 	stopFile := filepath.Join(os.Args[3], job.StopFile)
-	var injected []history.Span // since the last report
+	var injected []history.FaultInterval // since the last report
 	var latest runner.Snapshot
 	report := func() {
 		latest.Injected, injected = injected, nil

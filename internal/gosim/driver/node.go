@@ -210,7 +210,7 @@ func (n *node) applyStall(p *world.Process) {
 }
 
 // condition returns the state of the node's processes.
-func (n *node) condition() cluster.Condition {
+func (n *node) condition() cluster.NodeState {
 	running, paused, exited := 0, 0, 0
 	for _, p := range n.programs {
 		switch {
@@ -222,8 +222,8 @@ func (n *node) condition() cluster.Condition {
 			running++
 		}
 	}
-	return cluster.Condition{
-		Motion: live.Motion(running, paused, exited), StallOneIn: n.stallOneIn,
+	return cluster.NodeState{
+		State: live.CombinedState(running, paused, exited), StallOneIn: n.stallOneIn,
 		Lives: fmt.Sprintf("%d started and %d gone", n.starts, exited),
 	}
 }

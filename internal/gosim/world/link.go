@@ -110,7 +110,7 @@ func (w *World) TestLink(from, to *Host, t cluster.LinkTest) cluster.LinkResult 
 		result.Sent = 1
 		result.Reset = l.traffic.Reset && !l.cut
 		if !l.traffic.Reset && !l.drops(w.now) {
-			result.Heard = 1
+			result.Received = 1
 		}
 		return result
 	}
@@ -122,13 +122,13 @@ func (w *World) TestLink(from, to *Host, t cluster.LinkTest) cluster.LinkResult 
 			delays, arrivals = append(delays, arrival-sent), append(arrivals, arrival)
 		}
 	}
-	if result.Heard = len(delays); result.Heard == 0 {
+	if result.Received = len(delays); result.Received == 0 {
 		return result
 	}
 	slices.Sort(delays)
 	result.Delay = max(0, delays[len(delays)/2]-minLatency)
 	if span := slices.Max(arrivals) - slices.Min(arrivals); span > 0 {
-		result.Rate = int(time.Duration((result.Heard-1)*t.Bytes*8) * time.Millisecond / span)
+		result.Rate = int(time.Duration((result.Received-1)*t.Bytes*8) * time.Millisecond / span)
 	}
 	return result
 }

@@ -137,15 +137,15 @@ func (l linkFaults) test(rng *rand.Rand, now time.Duration, t cluster.LinkTest) 
 		if f.copies == 0 || l.blocks(t.Kind) {
 			continue
 		}
-		r.Heard++
-		r.Twice += f.copies - 1
+		r.Received++
+		r.Duplicates += f.copies - 1
 		delays = append(delays, f.delays[0])
 		arrivals = append(arrivals, sent+f.delays[0])
 	}
-	if r.Heard == 0 {
+	if r.Received == 0 {
 		return r
 	}
-	earliest := arrivals[r.Heard-1] // the earliest arrival among the packets sent after the current one
+	earliest := arrivals[r.Received-1] // the earliest arrival among the packets sent after the current one
 	for _, at := range slices.Backward(arrivals) {
 		if at > earliest {
 			r.Overtaken++

@@ -155,7 +155,7 @@ func TestShapingAffectsMessagesAndProbesAlike(t *testing.T) {
 
 			results, err := f.TestLinks(t.Context(), forward, cluster.LinkTest{Packets: 1000})
 			require.NoError(t, err)
-			require.InDelta(t, want, results[0].Heard+results[0].Twice-results[0].Overtaken, 70, "%+v", traffic)
+			require.InDelta(t, want, results[0].Received+results[0].Duplicates-results[0].Overtaken, 70, "%+v", traffic)
 		}
 	})
 }

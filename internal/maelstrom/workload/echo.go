@@ -43,7 +43,7 @@ const noEcho checker.Kind = "no-echo"
 
 func (echoed) Name() string { return "echo" }
 
-func (e echoed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
+func (e echoed) Scan(keys iter.Seq2[string, []history.Op], _ []history.FaultInterval) checker.Verdict {
 	var first *history.Op
 	for key, ops := range keys {
 		for _, op := range ops {
@@ -63,7 +63,7 @@ func (e echoed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) che
 	if first.Outcome != history.OK {
 		got = "got no echo: " + first.Err
 	}
-	sentence := textfmt.Sentence(fmt.Sprintf("%s sent %q to %s, and %s", first.Who(), first.In.Key, first.Node, got))
+	sentence := textfmt.Sentence(fmt.Sprintf("%s sent %q to %s, and %s", first.ClientName(), first.In.Key, first.Node, got))
 	return checker.Verdict{
 		Property: e.Name(), Status: checker.Invalid, Kind: noEcho, Summary: "a text did not come back", Reason: sentence,
 		Evidence: &checker.Core{

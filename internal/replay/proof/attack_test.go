@@ -45,11 +45,11 @@ func TestEveryStepThatFiredMustFireAgain(t *testing.T) {
 		"an old file's steps fire":  {always, []outcome{pass}, true, ""},
 		"an old file's step is not": {always, []outcome{withSteps(pass, 1, 1)}, true, "step 2"},
 	} {
-		before := run(t, Trial{Spec: spec, IsFailingBuild: true}, Limits{}, c.before...).Before
+		before := run(t, FixCheck{Spec: spec, IsFailingBuild: true}, Limits{}, c.before...).Before
 		if c.isOldFile {
 			before.Fired = ""
 		}
-		v := run(t, Trial{Spec: spec, Before: before}, Limits{}, c.now...).Verdict()
+		v := run(t, FixCheck{Spec: spec, Before: before}, Limits{}, c.now...).Verdict()
 		assert.Equal(t, c.missing == "", v.Status == checker.Valid, name)
 		assert.Contains(t, v.Reason, c.missing, name)
 	}
@@ -60,17 +60,17 @@ func TestFaultsThatNoLongerDeposeTheLeaderConfirmNothing(t *testing.T) {
 		o.Edit = func(r *experiment.Run) { r.Result.Failover = true }
 		return o
 	}
-	before := run(t, Trial{IsFailingBuild: true}, Limits{}, withFailover(same)).Before
+	before := run(t, FixCheck{IsFailingBuild: true}, Limits{}, withFailover(same)).Before
 
-	require.Equal(t, checker.Valid, run(t, Trial{Before: before}, Limits{}, withFailover(pass)).Verdict().Status)
-	v := run(t, Trial{Before: before}, Limits{}, pass).Verdict()
+	require.Equal(t, checker.Valid, run(t, FixCheck{Before: before}, Limits{}, withFailover(pass)).Verdict().Status)
+	v := run(t, FixCheck{Before: before}, Limits{}, pass).Verdict()
 	require.Equal(t, checker.Unknown, v.Status)
 	require.Contains(t, v.Reason, "failover")
 }
 
 // trialInFunction returns a trial whose step waits for operation 3 of a function. On the trial's build, the function
 // has so many operations, and a fault at the fatal one fails on every other seed.
-func trialInFunction(operations, fatal int) Trial {
+func trialInFunction(operations, fatal int) FixCheck {
 	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.InFunction("save", 3)}}
 	store := func(spec experiment.Spec) outcome {
 		o := pass
@@ -82,7 +82,7 @@ func trialInFunction(operations, fatal int) Trial {
 		o.Takes = time.Second
 		return o
 	}
-	return Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 20, Found: 10}, Loop: loopOn(store)}
+	return FixCheck{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 20, Found: 10}, Loop: loopOn(store)}
 }
 
 func TestAStepInAFunctionTriesAllItsPlaces(t *testing.T) {
@@ -127,14 +127,14 @@ func TestAShortenedFunctionIsTriedAtItsRemainingPlaces(t *testing.T) {
 			return withSteps(c.unfired)
 		}
 		spec := experiment.Spec{Faults: nemesis.Schedule{step}}
-		r := run(t, Trial{Spec: spec, Before: record.Replays{Tries: 10, Found: 10}, Loop: loopOn(store)}, Limits{})
+		r := run(t, FixCheck{Spec: spec, Before: record.Replays{Tries: 10, Found: 10}, Loop: loopOn(store)}, Limits{})
 		assert.Equal(t, c.want, r.Verdict().Status, name)
 	}
 }
 
 func TestAConfirmationNamesThePlaceThatItDependsOn(t *testing.T) {
 	step := nemesis.Step{Fault: killEveryNode, After: nemesis.Events{nemesis.Logged("rewriting")}}
-	trial := Trial{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 10, Found: 10}}
+	trial := FixCheck{Spec: experiment.Spec{Faults: nemesis.Schedule{step}}, Before: record.Replays{Tries: 10, Found: 10}}
 	require.Contains(t, fmt.Sprint(run(t, trial, Limits{}, pass).Warnings), "waited for the log line 'rewriting'")
 	require.Empty(t, run(t, trial, Limits{}, same).Warnings)
 }

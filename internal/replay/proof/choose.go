@@ -24,9 +24,9 @@ func WholeScenario(r *experiment.Run) (experiment.Spec, error) {
 	return only(r.Spec, c.episodes), err
 }
 
-// ChooseScenario sets t.Spec to a scenario for a run that has failed on the trial's build. It begins no run after the
+// ChooseScenario sets t.Spec to a scenario for a run that has failed on the fix check's build. It begins no run after the
 // given time, and then takes the best scenario so far. That is the whole one, unless a variant has failed on a fresh seed.
-func (t *Trial) ChooseScenario(ctx context.Context, failed *experiment.Run, within time.Duration) error {
+func (t *FixCheck) ChooseScenario(ctx context.Context, failed *experiment.Run, within time.Duration) error {
 	c, err := readCourse(failed)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (t *Trial) ChooseScenario(ctx context.Context, failed *experiment.Run, with
 	return t.Loop.Within(within, func() error { return t.chooseScenario(ctx, planned, c) })
 }
 
-func (t *Trial) chooseScenario(ctx context.Context, planned experiment.Spec, c course) error {
+func (t *FixCheck) chooseScenario(ctx context.Context, planned experiment.Spec, c course) error {
 	t.Spec = only(planned, c.episodes)
 	if planned.HasExpectations() {
 		return nil // they need not hold under other faults; see experiment.Spec.WithoutExpectations
@@ -93,7 +93,7 @@ func variantsOf(whole, shortened experiment.Spec, c course) []experiment.Spec {
 }
 
 // sample makes runs that are not part of the rate. It adds to t.Samples those that the verdict must not pass over.
-func (t *Trial) sample(ctx context.Context, specs []experiment.Spec) (tries []Try, _ error) {
+func (t *FixCheck) sample(ctx context.Context, specs []experiment.Spec) (tries []Try, _ error) {
 	err := t.Loop.Each(ctx, specs, func(run *experiment.Run) error {
 		defer run.Discard()
 		if err := t.Loop.KeepIfCrossCheckFailed(ctx, run); err != nil {
@@ -105,7 +105,7 @@ func (t *Trial) sample(ctx context.Context, specs []experiment.Spec) (tries []Tr
 		t.SampleCount++
 
 		failedOtherwise := try.Signature != "" && !try.CameBack
-		if failedOtherwise || run.HasOverstayed() {
+		if failedOtherwise || run.TimedOut() {
 			t.Samples = append(t.Samples, try)
 		}
 		return nil

@@ -24,14 +24,14 @@ func failedRun() (experiment.Spec, course) {
 	}}
 	leader := nemesis.Targets{Spec: nemesis.Leader}
 
-	var spans []history.Span
+	var spans []history.FaultInterval
 	for i := range 8 {
 		step := nemesis.Step{At: time.Duration(i+1) * 10 * time.Second, For: time.Second, Fault: nemesis.Kill{Targets: leader}}
 		if i == 3 {
 			step.Fault = nemesis.Pause{Targets: leader}
 		}
 		spec.Faults = append(spec.Faults, step)
-		spans = append(spans, history.Span{ID: i + 1, Start: step.At, End: step.At + step.For})
+		spans = append(spans, history.FaultInterval{ID: i + 1, Start: step.At, End: step.At + step.For})
 	}
 	return spec, newCourse(spec, spans, nil)
 }
@@ -45,7 +45,7 @@ func needsPause(spec experiment.Spec) outcome {
 }
 
 func TestTheScenarioIsTheCheapestVariantThatFails(t *testing.T) {
-	trial := &Trial{Target: target, Loop: loopOn(needsPause)}
+	trial := &FixCheck{Target: target, Loop: loopOn(needsPause)}
 	spec, c := failedRun()
 	require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
 
@@ -57,7 +57,7 @@ func TestTheScenarioIsTheCheapestVariantThatFails(t *testing.T) {
 // seeds go as the store says.
 func choose(t *testing.T, store func(experiment.Spec) outcome) (scenario experiment.Spec, raced []experiment.Spec) {
 	synctest.Test(t, func(t *testing.T) {
-		trial := &Trial{Target: target, Loop: loopOn(func(spec experiment.Spec) outcome {
+		trial := &FixCheck{Target: target, Loop: loopOn(func(spec experiment.Spec) outcome {
 			if spec.Test.Seed == recordedSeed {
 				return needsPause(spec)
 			}
@@ -110,11 +110,11 @@ func TestAScenarioIsChosenOnSeedsThatNoTrialCounts(t *testing.T) {
 		return needsPause(spec)
 	}
 	spec, c := failedRun()
-	require.NoError(t, (&Trial{Target: target, Loop: loopOn(store)}).chooseScenario(t.Context(), spec, c))
+	require.NoError(t, (&FixCheck{Target: target, Loop: loopOn(store)}).chooseScenario(t.Context(), spec, c))
 }
 
 func TestAScenarioWithAnExpectationKeepsAllItsFaults(t *testing.T) {
-	trial := &Trial{Target: target, Loop: loopOn(func(experiment.Spec) outcome { return same })}
+	trial := &FixCheck{Target: target, Loop: loopOn(func(experiment.Spec) outcome { return same })}
 	spec, c := failedRun()
 	spec.Faults[0].Expect = nemesis.Expectations{{Of: nemesis.ExpectLeader}}
 
@@ -129,7 +129,7 @@ func TestAnotherFailureWhileChoosingIsReported(t *testing.T) {
 		}
 		return needsPause(spec)
 	}
-	trial := &Trial{Target: target, Loop: loopOn(store)}
+	trial := &FixCheck{Target: target, Loop: loopOn(store)}
 	spec, c := failedRun()
 
 	require.NoError(t, trial.chooseScenario(t.Context(), spec, c))
@@ -146,7 +146,7 @@ func TestASlowSeedEndsTheChoiceOnTime(t *testing.T) {
 			}
 			return o
 		}
-		trial := &Trial{Target: target, Loop: loopOn(store)}
+		trial := &FixCheck{Target: target, Loop: loopOn(store)}
 		trial.Loop.Deadline = time.Now().Add(45 * time.Second)
 		spec, c := failedRun()
 

@@ -39,7 +39,7 @@ func readCourse(r *experiment.Run) (course, error) {
 }
 
 // newCourse matches the faults in a run's history with the steps that were planned, and with those that were applied.
-func newCourse(spec experiment.Spec, spans []history.Span, applied nemesis.Schedule) course {
+func newCourse(spec experiment.Spec, spans []history.FaultInterval, applied nemesis.Schedule) course {
 	c := course{aimed: slices.Clone(spec.Faults)}
 	for _, span := range spans {
 		i := span.ID - 1

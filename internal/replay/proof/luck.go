@@ -17,7 +17,7 @@ const (
 	passesMin = 10
 	// boundConfidence is the confidence with which a result bounds the remaining rate of failure.
 	boundConfidence = 0.95
-	// TriesMax bounds the tries of a trial.
+	// TriesMax bounds the tries of a fix check.
 	TriesMax = 1_000_000
 )
 
@@ -65,14 +65,14 @@ func amongAllTries(c record.Replays) record.Replays {
 }
 
 // hiddenTries returns how many of the tries that count neither way may be the failure in another guise. A change that
-// turns lost writes into errors makes those runs starve, for example. Such tries are suspect as far as the failing build
+// turns lost writes into errors makes those runs inconclusive, for example. Such tries are suspect as far as the failing build
 // had fewer of them.
 //
-// If 5 of 100 tries starved before, and 14 of 80 do now, then 4 were to be expected, and 10 are suspect.
+// If 5 of 100 tries were inconclusive before, and 14 of 80 do now, then 4 were to be expected, and 10 are suspect.
 func hiddenTries(before, now record.Replays) int {
 	played := func(c record.Replays) float64 { return float64(max(1, c.Total())) }
 	rise := func(was, is int) float64 { return max(0, float64(is)-float64(was)*played(now)/played(before)) }
-	return int(math.Round(rise(before.Starved, now.Starved) + rise(before.Other, now.Other)))
+	return int(math.Round(rise(before.Inconclusive, now.Inconclusive) + rise(before.Other, now.Other)))
 }
 
 // rateBound returns the highest rate of failure that the counts do not rule out, with the confidence boundConfidence.

@@ -94,7 +94,7 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 		},
 		Play: func(ctx context.Context, try int) (*experiment.Run, error) {
 			spec := p.specWithEvent(step, event, nemesis.InFunction(function, placeOf(try))).WithSeed(p.nextSeed + uint64(try))
-			return p.Loop.Runner.Run(ctx, spec, experiment.Silent{})
+			return p.Loop.Runner.Run(ctx, spec, experiment.NopObserver{})
 		},
 		Done: func(n int, run *experiment.Run, err error) error {
 			if err := cmp.Or(err, ctx.Err()); err != nil {
@@ -106,7 +106,7 @@ func (p *player) tryPlacesOf(ctx context.Context, step, event int, progress func
 			hasFired := slices.Contains(run.Result.Fired, step+1) || p.Spec.Faults[step].Fault == nil
 			if hasFired {
 				reached = max(reached, placeOf(n))
-			} else if len(run.Result.Failures) == 0 && !run.HasOverstayed() {
+			} else if len(run.Result.Failures) == 0 && !run.TimedOut() {
 				return nil
 			}
 

@@ -29,7 +29,7 @@ type outcome = experimenttest.Outcome
 
 var (
 	pass      = experimenttest.Passes()
-	starved   = experimenttest.Starves()
+	starved   = experimenttest.IsInconclusive()
 	undecided = experimenttest.Undecided("12 answers were not understood")
 	same      = experimenttest.Fails(signature.Signature{Property: "durability"})
 	other     = experimenttest.Fails(signature.Signature{Property: "node"})
@@ -50,7 +50,7 @@ func loopOn(store func(experiment.Spec) outcome) *experiment.Loop {
 }
 
 // run runs a trial whose seeds take turns among the outcomes, unless it has its own runner.
-func run(t *testing.T, trial Trial, limits Limits, outcomes ...outcome) *Result {
+func run(t *testing.T, trial FixCheck, limits Limits, outcomes ...outcome) *Result {
 	trial.Target.Line = target.Line
 	trial.SaveBaseline = func(experiment.Spec, record.Replays) error { return nil }
 	trial.Loop = cmp.Or(trial.Loop, &experiment.Loop{})
@@ -96,8 +96,8 @@ func TestStoppingAsSoonAsPossibleSeldomConfirmsAnUnchangedBuild(t *testing.T) {
 	for _, limits := range []Limits{{}, {Count: 24}} {
 		confirmed := 0
 		for range trials {
-			measured := run(t, Trial{IsFailingBuild: true, Loop: loopOn(play)}, limits)
-			r := run(t, Trial{Before: measured.Before, Loop: loopOn(play)}, Limits{Count: min(100, measured.PassesNeeded())})
+			measured := run(t, FixCheck{IsFailingBuild: true, Loop: loopOn(play)}, limits)
+			r := run(t, FixCheck{Before: measured.Before, Loop: loopOn(play)}, Limits{Count: min(100, measured.PassesNeeded())})
 			if r.Verdict().Status == checker.Valid {
 				confirmed++
 			}
@@ -110,28 +110,28 @@ func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
 	before := record.Replays{Tries: 24, Found: 8, Build: "old"}
 	withOthers := record.Replays{Tries: 24, Found: 8, Other: 24}
 	for says, c := range map[string]struct {
-		trial Trial
+		trial FixCheck
 		count int
 		tries []outcome
 		want  checker.Status
 	}{
 		"0 of 40 now. A rate of up to 8% is not ruled out, at 95% confidence. The chance that this is luck is 1 in 6,018.": {
-			Trial{Before: before}, 40, []outcome{pass}, checker.Valid,
+			FixCheck{Before: before}, 40, []outcome{pass}, checker.Valid,
 		},
-		"0 of 28 now":                      {Trial{Before: before, Loop: &experiment.Loop{Jobs: 3}}, 0, []outcome{pass}, checker.Valid},
-		"takes 16 passes":                  {Trial{Before: before}, 15, []outcome{pass}, checker.Unknown},
-		"takes 10 passes":                  {Trial{Before: record.Replays{Tries: 50, Found: 50}}, 3, []outcome{pass}, checker.Unknown},
-		"is not known":                     {Trial{}, 0, []outcome{pass}, checker.Unknown},
-		"the build that failed":            {Trial{Before: before, Build: "old"}, 40, []outcome{pass}, checker.Unknown},
-		"hardly served":                    {Trial{Before: before}, 80, []outcome{pass, starved}, checker.Unknown},
-		"(0 passed, 20 tested too little)": {Trial{Before: before}, 0, []outcome{starved}, checker.Unknown},
-		"stayed undecided":                 {Trial{Before: before}, 80, []outcome{pass, undecided}, checker.Unknown},
-		"3 of 5 now":                       {Trial{Before: before, Target: knowing("durability")}, 0, []outcome{pass, same}, checker.Invalid},
-		"recorded seed still fails":        {Trial{Before: before, Repeat: new(tryOf(same, 0))}, 40, []outcome{pass}, checker.Invalid},
-		"in another way: node":             {Trial{Before: before}, 80, []outcome{pass, other}, checker.Invalid},
-		"in a known way: node":             {Trial{Before: withOthers, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Valid},
-		"may hide the failure":             {Trial{Before: before, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Unknown},
-		"1 run stayed undecided":           {Trial{Before: before, Repeat: &Try{Seed: 99}}, 40, []outcome{pass}, checker.Unknown},
+		"0 of 28 now":                      {FixCheck{Before: before, Loop: &experiment.Loop{Jobs: 3}}, 0, []outcome{pass}, checker.Valid},
+		"takes 16 passes":                  {FixCheck{Before: before}, 15, []outcome{pass}, checker.Unknown},
+		"takes 10 passes":                  {FixCheck{Before: record.Replays{Tries: 50, Found: 50}}, 3, []outcome{pass}, checker.Unknown},
+		"is not known":                     {FixCheck{}, 0, []outcome{pass}, checker.Unknown},
+		"the build that failed":            {FixCheck{Before: before, Build: "old"}, 40, []outcome{pass}, checker.Unknown},
+		"hardly served":                    {FixCheck{Before: before}, 80, []outcome{pass, starved}, checker.Unknown},
+		"(0 passed, 20 tested too little)": {FixCheck{Before: before}, 0, []outcome{starved}, checker.Unknown},
+		"stayed undecided":                 {FixCheck{Before: before}, 80, []outcome{pass, undecided}, checker.Unknown},
+		"3 of 5 now":                       {FixCheck{Before: before, Target: knowing("durability")}, 0, []outcome{pass, same}, checker.Invalid},
+		"recorded seed still fails":        {FixCheck{Before: before, Repeat: new(tryOf(same, 0))}, 40, []outcome{pass}, checker.Invalid},
+		"in another way: node":             {FixCheck{Before: before}, 80, []outcome{pass, other}, checker.Invalid},
+		"in a known way: node":             {FixCheck{Before: withOthers, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Valid},
+		"may hide the failure":             {FixCheck{Before: before, Target: knowing("node")}, 80, []outcome{pass, other}, checker.Unknown},
+		"1 run stayed undecided":           {FixCheck{Before: before, Repeat: &Try{Seed: 99}}, 40, []outcome{pass}, checker.Unknown},
 	} {
 		r := run(t, c.trial, Limits{Count: c.count}, c.tries...)
 		assert.Equal(t, c.want, r.Verdict().Status, says)
@@ -140,16 +140,16 @@ func TestOnlyEnoughCleanPassesConfirmAFix(t *testing.T) {
 }
 
 func TestTheCountsIncludeEveryTry(t *testing.T) {
-	measured := run(t, Trial{IsFailingBuild: true}, Limits{Count: 10}, same, other, other, other, other, other, other, pass, starved, undecided)
+	measured := run(t, FixCheck{IsFailingBuild: true}, Limits{Count: 10}, same, other, other, other, other, other, other, pass, starved, undecided)
 	require.Equal(t, "The violation came back in 1 of 10 tries (1 passed, 6 failed in other ways, 1 tested too little, 1 had no verdict).",
 		measured.String())
 
-	r := run(t, Trial{Before: measured.Before}, Limits{Count: 12}, other)
+	r := run(t, FixCheck{Before: measured.Before}, Limits{Count: 12}, other)
 	require.Equal(t, "1 of 10 failed this way before, 0 of 12 now (0 passed, 12 failed in other ways).", r.String())
 }
 
 func TestOtherFailuresOutsideTheTriesAreCountedApart(t *testing.T) {
-	trial := Trial{Repeat: new(tryOf(other, 99)), Samples: []Try{tryOf(other, ReservedSeed)}}
+	trial := FixCheck{Repeat: new(tryOf(other, 99)), Samples: []Try{tryOf(other, ReservedSeed)}}
 	require.Equal(t, []string{
 		"2 runs on fresh seeds failed in another way: node",
 		"1 run that chose the scenario failed in another way: node",
@@ -172,8 +172,8 @@ func TestFixingOnlyAnotherBugSeldomConfirmsAFix(t *testing.T) {
 	for _, limits := range []Limits{{}, {Count: passesMin}} {
 		confirmed := 0
 		for range trials {
-			measured := run(t, Trial{IsFailingBuild: true, Loop: storeThatOtherwise(other)}, Limits{Count: 100})
-			r := run(t, Trial{Before: measured.Before, Loop: storeThatOtherwise(pass)}, limits)
+			measured := run(t, FixCheck{IsFailingBuild: true, Loop: storeThatOtherwise(other)}, Limits{Count: 100})
+			r := run(t, FixCheck{Before: measured.Before, Loop: storeThatOtherwise(pass)}, limits)
 			if r.Verdict().Status == checker.Valid {
 				confirmed++
 			}
@@ -183,14 +183,14 @@ func TestFixingOnlyAnotherBugSeldomConfirmsAFix(t *testing.T) {
 }
 
 func TestABugWithTwoSignaturesIsConfirmedOnceBothAreGone(t *testing.T) {
-	before := run(t, Trial{IsFailingBuild: true}, Limits{}, same, other, other, other).Before
-	require.Equal(t, checker.Valid, run(t, Trial{Before: before}, Limits{}, pass).Verdict().Status)
-	require.Equal(t, checker.Invalid, run(t, Trial{Before: before}, Limits{}, pass, other).Verdict().Status)
+	before := run(t, FixCheck{IsFailingBuild: true}, Limits{}, same, other, other, other).Before
+	require.Equal(t, checker.Valid, run(t, FixCheck{Before: before}, Limits{}, pass).Verdict().Status)
+	require.Equal(t, checker.Invalid, run(t, FixCheck{Before: before}, Limits{}, pass, other).Verdict().Status)
 }
 
 func TestAFrequentOtherBugDoesNotCutAMeasurementShort(t *testing.T) {
 	outcomes := append(slices.Repeat([]outcome{other}, 14), same)
-	require.Equal(t, baselineFailures, run(t, Trial{IsFailingBuild: true}, Limits{}, outcomes...).Before.Found)
+	require.Equal(t, baselineFailures, run(t, FixCheck{IsFailingBuild: true}, Limits{}, outcomes...).Before.Found)
 }
 
 func TestLuckAllowsForLaterFailures(t *testing.T) {
@@ -237,8 +237,8 @@ func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
 	} {
 		confirmed := 0
 		for range trials {
-			measured := run(t, Trial{IsFailingBuild: true, Loop: loopOn(play(c.before...))}, Limits{})
-			r := run(t, Trial{Before: measured.Before, Target: knowing("node"), Loop: loopOn(play(c.after...))}, Limits{})
+			measured := run(t, FixCheck{IsFailingBuild: true, Loop: loopOn(play(c.before...))}, Limits{})
+			r := run(t, FixCheck{Before: measured.Before, Target: knowing("node"), Loop: loopOn(play(c.after...))}, Limits{})
 			if r.Verdict().Status == checker.Valid {
 				confirmed++
 			}
@@ -248,18 +248,18 @@ func TestAFailureInAnotherGuiseIsSeldomConfirmedAsFixed(t *testing.T) {
 }
 
 func TestTriesWithoutAVerdictGetAReasonAndAnExample(t *testing.T) {
-	r := run(t, Trial{IsFailingBuild: true}, Limits{Count: 8}, same, undecided, starved, starved)
+	r := run(t, FixCheck{IsFailingBuild: true}, Limits{Count: 8}, same, undecided, starved, starved)
 	require.Equal(t, []string{
 		"2 runs had no verdict. For example, store/seed-1: 12 answers were not understood",
 		"4 runs tested too little. For example, store/seed-2: the store hardly served",
 	}, r.Doubts())
 
-	r = run(t, Trial{Repeat: new(tryOf(undecided, 7))}, Limits{Count: 1}, pass)
+	r = run(t, FixCheck{Repeat: new(tryOf(undecided, 7))}, Limits{Count: 1}, pass)
 	require.Equal(t, []string{"1 run had no verdict. For example, seed 7: 12 answers were not understood"}, r.Doubts())
 }
 
 func TestATrialKeepsOneRunOfEachKindThatDoesNotPass(t *testing.T) {
-	trial := Trial{Loop: &experiment.Loop{}}
+	trial := FixCheck{Loop: &experiment.Loop{}}
 	run(t, trial, Limits{Count: 40}, pass, same, other, starved)
 	require.Len(t, trial.Loop.Runner.(*experimenttest.Runner).Kept(), 3)
 }
@@ -278,7 +278,7 @@ func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
 		loop.Deadline = time.Now().Add(3 * time.Minute)
 		spec := experiment.Spec{Test: harness.Test{Runtime: record.Virtual}}
 
-		r := run(t, Trial{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
+		r := run(t, FixCheck{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
 		require.Equal(t, loop.Deadline, time.Now())
 		require.Equal(t, baselineFailures-1, r.Before.Found)
 		require.Equal(t, []string{"1 run had no verdict. For example, store/seed-2: seed 2 exceeded the budget, and was " +
@@ -301,7 +301,7 @@ func TestTheFailingBuildIsKnownByItsRecordedSeed(t *testing.T) {
 		"it fails, but in another way": {other, "other", record.Replays{}, false, true},
 	} {
 		c.now.Edit = func(r *experiment.Run) { r.Digest = c.digest }
-		trial := &Trial{Target: target, Before: c.before, Loop: loopOn(func(experiment.Spec) outcome { return c.now })}
+		trial := &FixCheck{Target: target, Before: c.before, Loop: loopOn(func(experiment.Spec) outcome { return c.now })}
 
 		_, err := trial.RepeatRecorded(t.Context(), &experiment.Run{Digest: "recorded"})
 		require.NoError(t, err)
@@ -311,7 +311,7 @@ func TestTheFailingBuildIsKnownByItsRecordedSeed(t *testing.T) {
 }
 
 func TestABaselineCountsNeitherTheRecordedSeedNorAnySeedTwice(t *testing.T) {
-	trial := Trial{IsFailingBuild: true, Repeat: &Try{Seed: 3}}
+	trial := FixCheck{IsFailingBuild: true, Repeat: &Try{Seed: 3}}
 	for _, step := range []struct {
 		limits Limits
 		tries  int
@@ -329,7 +329,7 @@ func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
 			}
 			return *first
 		}
-		_, err := Trial{Loop: loopOn(store)}.Run(t.Context(), Limits{Count: 3}, func(*Result) {})
+		_, err := FixCheck{Loop: loopOn(store)}.Run(t.Context(), Limits{Count: 3}, func(*Result) {})
 		require.ErrorIs(t, err, want)
 	}
 }
@@ -337,7 +337,7 @@ func TestAViolationOutranksAnErrorInALaterTry(t *testing.T) {
 func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	trial := Trial{Target: target, Before: record.Replays{Tries: 9, Found: 9}}
+	trial := FixCheck{Target: target, Before: record.Replays{Tries: 9, Found: 9}}
 	trial.Loop = loopOn(func(experiment.Spec) outcome { return pass })
 	r, err := trial.Run(ctx, Limits{Count: 99}, func(r *Result) {
 		if len(r.Tries) == 50 {
@@ -350,7 +350,7 @@ func TestAnInterruptedTrialConfirmsNothing(t *testing.T) {
 
 func TestADoubtBesideAKnownFailureIsNoViolation(t *testing.T) {
 	doubtful := experimenttest.Fails(signature.Signature{Property: "node"}, signature.Unchecked)
-	r := run(t, Trial{Before: record.Replays{Tries: 9, Found: 9}, Target: knowing("node")}, Limits{Count: 40}, pass, doubtful)
+	r := run(t, FixCheck{Before: record.Replays{Tries: 9, Found: 9}, Target: knowing("node")}, Limits{Count: 40}, pass, doubtful)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
 }
 
@@ -365,7 +365,7 @@ func TestAFailureComesBackAfterAMilderCrashOrUnderItsReleasedLine(t *testing.T) 
 }
 
 func TestAnOutdatedBaselineConfirmsNoFixUntilItIsMeasuredAgain(t *testing.T) {
-	outdated := Trial{Outdated: record.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml"}
+	outdated := FixCheck{Outdated: record.Replays{Tries: 200, Found: 10}, MeasureCommand: "senkei replay lost.yaml --save lost.yaml"}
 
 	r := run(t, outdated, Limits{}, pass)
 	require.Equal(t, checker.Unknown, r.Verdict().Status)
@@ -374,5 +374,5 @@ func TestAnOutdatedBaselineConfirmsNoFixUntilItIsMeasuredAgain(t *testing.T) {
 
 	measured := run(t, outdated, Limits{}, same)
 	require.Equal(t, checker.Invalid, measured.Verdict().Status)
-	require.Equal(t, checker.Valid, run(t, Trial{Before: measured.Before}, Limits{}, pass).Verdict().Status)
+	require.Equal(t, checker.Valid, run(t, FixCheck{Before: measured.Before}, Limits{}, pass).Verdict().Status)
 }

@@ -33,7 +33,7 @@ type entrant struct {
 
 // race returns the variant that has failed most often, or the first if none has failed. Even with an error, it returns
 // the best so far.
-func (t *Trial) race(ctx context.Context, variants []experiment.Spec) (_ experiment.Spec, err error) {
+func (t *FixCheck) race(ctx context.Context, variants []experiment.Spec) (_ experiment.Spec, err error) {
 	entrants := make([]*entrant, len(variants))
 	for i, v := range variants {
 		entrants[i] = &entrant{spec: v}

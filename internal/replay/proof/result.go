@@ -14,7 +14,7 @@ import (
 	"senkei/nemesis"
 )
 
-// Result is the outcome of a [Trial]. Its JSON is part of the output of "senkei replay --json".
+// Result is the outcome of a [FixCheck]. Its JSON is part of the output of "senkei replay --json".
 type Result struct {
 	Tries       []Try `json:"tries"`
 	Repeat      *Try  `json:"recorded_seed,omitempty"`
@@ -26,8 +26,8 @@ type Result struct {
 	Before         record.Replays `json:"before"`
 	Now            record.Replays `json:"now"`
 	Warnings       []string       `json:"warnings,omitempty"`
-	Bug            string         `json:"-"` // see [Trial.Bug]
-	MeasureCommand string         `json:"-"` // set if the trial began with a [Trial.Outdated] baseline
+	Bug            string         `json:"-"` // see [FixCheck.Bug]
+	MeasureCommand string         `json:"-"` // set if the fix check began with a [FixCheck.Outdated] baseline
 
 	failure        string
 	isFailingBuild bool
@@ -84,7 +84,7 @@ func (r *Result) Luck() float64 {
 // RateBound returns the highest rate of the failure that the tries do not rule out, with 95% confidence.
 func (r *Result) RateBound() float64 { return rateBound(r.worstCase()) }
 
-// MayHideFailure reports whether the tries that starved or failed in other ways have risen enough to account for the
+// MayHideFailure reports whether the tries that were inconclusive or failed in other ways have risen enough to account for the
 // missing failures. The limit on luck is the stricter one, because the baseline's share of such tries is only an estimate.
 func (r *Result) MayHideFailure() bool {
 	if !r.isComparison() || r.Now.Tries < r.PassesNeeded() || r.Now.Total() < r.TriesNeeded() {
@@ -122,7 +122,7 @@ func (r *Result) doubt() string {
 			"On the build without the fix, find the failure again and save it, or measure it again with: " + r.MeasureCommand
 	case r.LacksAttack():
 		return cmp.Or(r.untriedPlaces, r.missingStep())
-	case r.Starves():
+	case r.IsMostlyInconclusive():
 		return strings.TrimSpace("Too many runs tested too little: the store hardly served, or the faults did not apply. " +
 			r.missingStep())
 	case r.isFailingBuild:
@@ -141,7 +141,7 @@ func (r *Result) doubt() string {
 	return ""
 }
 
-// IsOutdated reports whether the scenario has only a [Trial.Outdated] baseline.
+// IsOutdated reports whether the scenario has only a [FixCheck.Outdated] baseline.
 func (r *Result) IsOutdated() bool { return r.MeasureCommand != "" && r.Before.Found == 0 }
 
 // LacksAttack reports whether there were enough passes for a confirmation, but they did not repeat the baseline's attack.
@@ -162,9 +162,11 @@ func (r *Result) TriesAdvised() int {
 	return min(TriesMax, tries*4/3)
 }
 
-// Starves reports whether the share of starved tries exceeds that of the baseline by more than a quarter.
-func (r *Result) Starves() bool {
-	share := func(c record.Replays) float64 { return float64(c.Starved) / float64(max(1, c.Starved+c.Tries)) }
+// IsMostlyInconclusive reports whether the share of inconclusive tries exceeds that of the baseline by more than a quarter.
+func (r *Result) IsMostlyInconclusive() bool {
+	share := func(c record.Replays) float64 {
+		return float64(c.Inconclusive) / float64(max(1, c.Inconclusive+c.Tries))
+	}
 	return share(r.Now) > share(r.Before)+0.25
 }
 
@@ -211,7 +213,7 @@ func (r *Result) Doubts() (lines []string) {
 	for _, kind := range []struct {
 		outcome tally.Outcome
 		verb    string
-	}{{tally.Undecided, "had no verdict"}, {tally.Starved, "tested too little"}} {
+	}{{tally.Undecided, "had no verdict"}, {tally.Inconclusive, "tested too little"}} {
 		tries := r.withoutFailure(kind.outcome)
 		if len(tries) == 0 {
 			continue
@@ -297,7 +299,7 @@ func (r *Result) Example() *Try {
 }
 
 func (t Try) gravity() int {
-	gravity := 2 * slices.Index([]tally.Outcome{tally.Starved, tally.Undecided, tally.Violated}, t.Outcome)
+	gravity := 2 * slices.Index([]tally.Outcome{tally.Inconclusive, tally.Undecided, tally.Violated}, t.Outcome)
 	if t.CameBack {
 		gravity = 6
 	}

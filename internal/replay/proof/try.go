@@ -81,8 +81,8 @@ func (t Try) addTo(counts *record.Replays) {
 		counts.Found++
 	case t.Outcome == tally.Passed:
 		counts.Tries++
-	case t.Outcome == tally.Starved:
-		counts.Starved++
+	case t.Outcome == tally.Inconclusive:
+		counts.Inconclusive++
 	case t.Signature != "" || t.Outcome == tally.Violated:
 		counts.Other++
 	default:

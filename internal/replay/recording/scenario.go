@@ -245,7 +245,7 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	return s, cmp.Or(
 		usage.CheckRange("before.tries", s.Before.Tries, 0, countMax),
 		usage.CheckRange("before.found", s.Before.Found, 0, s.Before.Tries),
-		usage.CheckRange("before.starved", s.Before.Starved, 0, countMax),
+		usage.CheckRange("before.starved", s.Before.Inconclusive, 0, countMax),
 		usage.CheckRange("before.other", s.Before.Other, 0, countMax),
 		usage.CheckRange("before.undecided", s.Before.Undecided, 0, countMax),
 	)

@@ -68,8 +68,8 @@ func IsOverstayed(limited context.Context) bool {
 	return errors.Is(context.Cause(limited), errOverstayed)
 }
 
-// HasOverstayed reports whether the budget has ended the run.
-func (r *Run) HasOverstayed() bool { return r.overstay != "" }
+// TimedOut reports whether the budget has ended the run.
+func (r *Run) TimedOut() bool { return r.overstay != "" }
 
 // MarkOverstayed records that the budget has ended r. It must precede the verdict. busiest describes the node that used
 // the most CPU time, and is empty if the runtime does not tell.

@@ -133,7 +133,7 @@ func Play[T any](ctx context.Context, l *Loop, series Series[T]) error {
 
 		case r := <-results:
 			underWay--
-			if r.run != nil && r.run.HasOverstayed() {
+			if r.run != nil && r.run.TimedOut() {
 				series.Owed = 0
 			}
 			err := cmp.Or(r.err, l.settle(ctx, r.run, r.took))
@@ -160,7 +160,7 @@ func (l *Loop) withAllowance(ctx context.Context) context.Context {
 
 // settle keeps a run that has overstayed. Any other try counts towards the usual time. run is nil after some errors.
 func (l *Loop) settle(ctx context.Context, run *Run, took time.Duration) error {
-	if run != nil && run.HasOverstayed() {
+	if run != nil && run.TimedOut() {
 		l.Overstayed = append(l.Overstayed, run)
 		return l.Runner.Keep(ctx, run)
 	}
@@ -218,7 +218,7 @@ func (l *Loop) each(ctx context.Context, specs []Spec, owed int, use func(*Run) 
 		return begun - 1, true
 	}
 
-	play := func(ctx context.Context, i int) (*Run, error) { return l.Runner.Run(ctx, specs[i], Silent{}) }
+	play := func(ctx context.Context, i int) (*Run, error) { return l.Runner.Run(ctx, specs[i], NopObserver{}) }
 
 	done := func(i int, run *Run, err error) error {
 		if err != nil {

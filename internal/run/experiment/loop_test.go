@@ -150,7 +150,7 @@ func TestARunIsEndedOnlyIfItIsMuchSlowerThanUsual(t *testing.T) {
 
 			runs, err := collect(t, &experiment.Loop{Runner: runner, Deadline: time.Now().Add(c.usual + 1)}, specs)
 			require.NoError(t, err)
-			require.Equal(t, c.wantOverstayed, runs[1].HasOverstayed(), name)
+			require.Equal(t, c.wantOverstayed, runs[1].TimedOut(), name)
 		})
 	}
 }

@@ -54,8 +54,8 @@ func (r *Run) Discard() {
 // SetResult sets r.Result. A run that has overstayed is undecided for that reason, unless its beginning shows a
 // violation.
 func (r *Run) SetResult(result harness.Result) {
-	if r.HasOverstayed() && result.Checks.Status != checker.Invalid {
-		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: r.overstay}
+	if r.TimedOut() && result.Checks.Status != checker.Invalid {
+		result.Checks = checker.Verdict{Summary: checker.SummaryUnknown, Reason: r.overstay}
 	}
 	r.Result = result
 }

@@ -47,23 +47,23 @@ type Observer interface {
 	Finished(unsolicited int64)
 }
 
-// Silent is an Observer that ignores everything.
-type Silent struct{}
+// NopObserver is an Observer that ignores everything.
+type NopObserver struct{}
 
-func (Silent) Recording(harness.Dir)    {}
-func (Silent) KeyPrefix(string)         {}
-func (Silent) Startup(string)           {}
-func (Silent) Snapshot(runner.Snapshot) {}
-func (Silent) Finished(int64)           {}
+func (NopObserver) Recording(harness.Dir)    {}
+func (NopObserver) KeyPrefix(string)         {}
+func (NopObserver) Startup(string)           {}
+func (NopObserver) Snapshot(runner.Snapshot) {}
+func (NopObserver) Finished(int64)           {}
 
-// Judge checks the run in dir, and writes its reports. It may be called concurrently.
-type Judge func(ctx context.Context, dir harness.Dir) (harness.Result, error)
+// CheckFunc checks the run in dir, and writes its reports. It may be called concurrently.
+type CheckFunc func(ctx context.Context, dir harness.Dir) (harness.Result, error)
 
 // Options are what every runner needs from its command.
 type Options struct {
 	Store   string // the folder for the runs that are kept
 	Version string // of Senkei
-	Judge   Judge
+	Check   CheckFunc
 	// Progress receives a line before each step that takes a while, such as a build.
 	Progress func(line string)
 }
@@ -99,13 +99,13 @@ func (o Options) NewRunInStore(spec Spec) (*Run, error) {
 }
 
 // Check sets run.Result. A check that runs out of time is no error, but makes the run undecided.
-func (j Judge) Check(ctx context.Context, run *Run) error {
+func (j CheckFunc) Check(ctx context.Context, run *Run) error {
 	result, err := j(ctx, run.Dir)
 
 	// A run that was ended by force may have left files that cannot be read to their end.
-	isUndecided := errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && run.HasOverstayed())
+	isUndecided := errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && run.TimedOut())
 	if isUndecided && ctx.Err() == nil {
-		result.Checks = checker.Verdict{Summary: checker.NothingProved, Reason: err.Error()}
+		result.Checks = checker.Verdict{Summary: checker.SummaryUnknown, Reason: err.Error()}
 		err = nil
 	}
 

@@ -132,7 +132,7 @@ func newRecorded(t record.Record, h history.History, applied nemesis.Schedule, c
 
 // sortByInjection puts the applied faults in the order in which their injections began. That matters even among faults
 // of one moment: a node can be cut off and then paused, but a partition waits for a node that is paused.
-func sortByInjection(applied nemesis.Schedule, spans []history.Span) {
+func sortByInjection(applied nemesis.Schedule, spans []history.FaultInterval) {
 	type confirmation struct {
 		kind string
 		at   time.Duration
@@ -166,7 +166,7 @@ func mainPhaseEnd(t record.Record, ops []history.Op, applied nemesis.Schedule) t
 // renumberExpectations moves expectations from the steps of the planned schedule to those of the applied one, which
 // has a step for each repetition of a fault.
 func renumberExpectations(
-	planned []nemesis.StepExpectation, spans []history.Span, applied nemesis.Schedule,
+	planned []nemesis.StepExpectation, spans []history.FaultInterval, applied nemesis.Schedule,
 ) []nemesis.StepExpectation {
 	var all []nemesis.StepExpectation
 	for _, e := range planned {
@@ -175,7 +175,7 @@ func renumberExpectations(
 			continue
 		}
 		for i, step := range applied {
-			isStep := func(s history.Span) bool { return s.ID == e.Step && s.Certain().Start == step.At }
+			isStep := func(s history.FaultInterval) bool { return s.ID == e.Step && s.Certain().Start == step.At }
 			if slices.ContainsFunc(spans, isStep) {
 				all = append(all, nemesis.StepExpectation{Step: i + 1, Expectation: e.Expectation, Fault: true})
 			}

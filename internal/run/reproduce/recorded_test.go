@@ -33,7 +33,7 @@ func stoppedRun(in history.Input, expected ...nemesis.StepExpectation) Recorded 
 	step.Begun = time.Second
 	h := history.History{
 		Ops:    []history.Op{{In: in, Start: 3 * time.Second}},
-		Faults: []history.Span{{ID: 4, Start: step.At, End: step.At + step.For}},
+		Faults: []history.FaultInterval{{ID: 4, Start: step.At, End: step.At + step.For}},
 	}
 	test := harness.Test{Clients: 1, Time: harness.Duration(time.Hour), Expect: expected}
 	return newRecorded(record.Record{Test: test}, h, nemesis.Schedule{step}, nil)
@@ -92,7 +92,7 @@ func TestFaultsThatBeganTogetherReplayInTheOrderOfTheirInjection(t *testing.T) {
 	quick.Begun = time.Second
 	slow := kill(1400*time.Millisecond, "", "n2")
 	slow.Begun = time.Second
-	h := history.History{Faults: []history.Span{
+	h := history.History{Faults: []history.FaultInterval{
 		{Kind: "kill", From: 2, Start: time.Second, Seen: 3, SeenAt: quick.At, To: history.Never},
 		{Kind: "kill", From: 1, Start: time.Second, Seen: 4, SeenAt: slow.At, To: history.Never},
 	}}

@@ -30,7 +30,7 @@ func RunRemedy(r harness.Result) string {
 		return ""
 	case remedy != "" || r.Checks.Remedy != "":
 		return remedy
-	case r.Checks.Kind != checker.ThinEvidence:
+	case r.Checks.Kind != checker.InsufficientCoverage:
 		return fallbackRemedy(r.Checks)
 	case len(r.Missed) > 0: // a longer run may skip the step too
 		return "See below why the run skipped a step. If it only lacked time, run longer."

@@ -10,7 +10,7 @@ import (
 )
 
 func TestThinEvidenceIsBlamedOnErrorsBeforeTheLoad(t *testing.T) {
-	r := harness.Result{Checks: checker.Verdict{Kind: checker.ThinEvidence}}
+	r := harness.Result{Checks: checker.Verdict{Kind: checker.InsufficientCoverage}}
 	r.Counts.OK = 2
 	require.Regexp(t, "^Run longer", RunRemedy(r))
 

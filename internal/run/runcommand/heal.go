@@ -18,7 +18,7 @@ import (
 )
 
 // This file removes the containers, processes, mounts and files that earlier runs left behind. It asks an
-// owner.Judge whether each run has ended, so that it never touches a run that is still in progress.
+// owner.Reaper whether each run has ended, so that it never touches a run that is still in progress.
 //
 // Its functions write a line to out for each step that they take.
 
@@ -27,7 +27,7 @@ import (
 //
 // It first heals the custom faults: those that a system's description injects and heals with its own commands. The
 // healing commands may need the nodes, so they must run before the nodes are removed.
-func Heal(ctx context.Context, out io.Writer, judge *owner.Judge) (int, error) {
+func Heal(ctx context.Context, out io.Writer, judge *owner.Reaper) (int, error) {
 	healed, healErr := userfaults.Heal(ctx, judge, func(line string) { fmt.Fprintln(out, textfmt.Escape(line)) })
 	removed, removeErr := remove(ctx, out, judge)
 	return healed + removed, errors.Join(healErr, removeErr)
@@ -64,7 +64,7 @@ func RemoveCrashed(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintln(out, "An earlier run was killed. Removing what it left behind:")
-	if _, err := remove(ctx, out, &owner.Judge{Scope: func(run string) bool { return crashed[run] }}); err != nil {
+	if _, err := remove(ctx, out, &owner.Reaper{Scope: func(run string) bool { return crashed[run] }}); err != nil {
 		return fmt.Errorf("remove what an earlier run left behind: %w", err)
 	}
 	return nil
@@ -72,7 +72,7 @@ func RemoveCrashed(ctx context.Context, out io.Writer) error {
 
 // remove deletes the resources of the runs that judge selects, and returns how many it deleted. Containers are
 // deleted before mounts, because the containers use the mounts.
-func remove(ctx context.Context, out io.Writer, judge *owner.Judge) (removed int, err error) {
+func remove(ctx context.Context, out io.Writer, judge *owner.Reaper) (removed int, err error) {
 	log := func(line string) { fmt.Fprintln(out, line) }
 	if unavailable := docker.Available(ctx); unavailable != nil {
 		fmt.Fprintf(out, "Skipped containers: %v\n", unavailable)

@@ -13,7 +13,7 @@ import (
 
 // HealScope returns the judge that selects the given runs for [Heal], or all runs if none is given. Each is a run's folder,
 // or the name that its containers and temporary directories have.
-func HealScope(runs []string) (*owner.Judge, error) {
+func HealScope(runs []string) (*owner.Reaper, error) {
 	var recorded []harness.Test
 	for _, run := range runs {
 		if history, isRun, _ := rundir.Locate(run); isRun {
@@ -32,7 +32,7 @@ func HealScope(runs []string) (*owner.Judge, error) {
 }
 
 // newHealScope is HealScope, given the tests of those runs that are folders, and the temporary directories of all runs.
-func newHealScope(runs []string, recorded []harness.Test, dirs []owner.Dir) *owner.Judge {
+func newHealScope(runs []string, recorded []harness.Test, dirs []owner.Dir) *owner.Reaper {
 	// A folder does not record its run's name, but it does record the process that played it, and so does the run's
 	// temporary directory. Without that directory, the time at which the run started must do.
 	isRecorded := func(name string) bool {
@@ -44,7 +44,7 @@ func newHealScope(runs []string, recorded []harness.Test, dirs []owner.Dir) *own
 		})
 	}
 
-	return &owner.Judge{
+	return &owner.Reaper{
 		Scope: func(name string) bool { return len(runs) == 0 || slices.Contains(runs, name) || isRecorded(name) },
 		// Another machine's run may have started in the same second, so only a name declares a run over.
 		Over: len(runs) > 0 && len(recorded) == 0,

@@ -1,5 +1,5 @@
 // Package runcommand is "senkei run" without its terminal. The command and package storetest both call [AddFlags],
-// [Prepare], [Prepared.NewRunner] and [Judge], so the same flags give them the same run and the same verdict.
+// [Prepare], [Prepared.NewRunner] and [Check], so the same flags give them the same run and the same verdict.
 package runcommand
 
 import (
@@ -118,7 +118,7 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 // Only a simulation of Go programs uses recheck. Its Keep replays a failed run and compares it with real processes, so it
 // has further runs to check.
 func (r *Prepared) NewRunner(
-	ctx context.Context, resultsDir string, out io.Writer, recheck experiment.Judge,
+	ctx context.Context, resultsDir string, out io.Writer, recheck experiment.CheckFunc,
 ) (experiment.Runner, error) {
 	options := experiment.Options{
 		Store: resultsDir, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
@@ -126,7 +126,7 @@ func (r *Prepared) NewRunner(
 
 	runtime := traits.Of(r.Runtime.Name)
 	if runtime.SimulatesPrograms() {
-		options.Judge = recheck
+		options.Check = recheck
 		runner, err := simrunner.New(ctx, r.System, r.Test, simrunner.Options{Options: options})
 		return simrunner.Single{Runner: runner}, err
 	}
@@ -140,15 +140,15 @@ func (r *Prepared) NewRunner(
 	return r.options.NewLiveRunner(ctx, r.System, r.Runtime, options)
 }
 
-// Judge checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output
+// Check checks the recorded run in dir by the named workload, or by its own if the name is empty. If only an output
 // file could not be written, it returns the result together with the error.
-func Judge(ctx context.Context, dir harness.Dir, workload string, o verdict.Options) (harness.Result, error) {
+func Check(ctx context.Context, dir harness.Dir, workload string, o verdict.Options) (harness.Result, error) {
 	t, err := dir.ReadTest()
 	if err != nil {
 		return harness.Result{}, err
 	}
 	if t.Runtime == record.Maelstrom && workload == "" {
-		return maelstrom.Judge(ctx, dir, o)
+		return maelstrom.Check(ctx, dir, o)
 	}
 	w, err := usage.FindWorkload(cmp.Or(workload, t.Workload))
 	if err != nil {

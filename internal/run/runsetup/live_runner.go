@@ -24,7 +24,7 @@ import (
 // test, hunts, replays and shrinking all use it.
 //
 // Real runs are slow, and none can be made again exactly. So the runner records each in the store, and keeps them all. If
-// Options.Judge is nil, it leaves their checks to its caller. A failed run of local processes may be followed by control
+// Options.Check is nil, it leaves their checks to its caller. A failed run of local processes may be followed by control
 // runs, which are not kept; see peer_lists.go.
 type LiveRunner struct {
 	experiment.Options
@@ -47,7 +47,7 @@ func (o *Options) NewLiveRunner(
 	return &LiveRunner{Options: options, System: sys, Runtime: rt, Binaries: bins, isolation: o.Isolation}, nil
 }
 
-// Run implements [experiment.Runner]. A run that ctx has interrupted is judged all the same, unless Options.Judge
+// Run implements [experiment.Runner]. A run that ctx has interrupted is checked all the same, unless Options.Check
 // refuses that.
 func (l *LiveRunner) Run(ctx context.Context, spec experiment.Spec, observer experiment.Observer) (*experiment.Run, error) {
 	run, err := l.NewRunInStore(spec)
@@ -68,10 +68,10 @@ func (l *LiveRunner) Run(ctx context.Context, spec experiment.Spec, observer exp
 		return run, err
 	}
 
-	if l.Judge == nil { // as in the main test, which shows the progress of its check
+	if l.Check == nil { // as in the main test, which shows the progress of its check
 		return run, nil
 	}
-	return run, l.Judge.Check(ctx, run)
+	return run, l.Check.Check(ctx, run)
 }
 
 // Keep implements [experiment.Runner]. Every run is in the store already.

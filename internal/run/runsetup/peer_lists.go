@@ -120,7 +120,7 @@ func (l *LiveRunner) control(ctx context.Context, spec experiment.Spec, how stri
 	defer os.RemoveAll(store)
 
 	run, err := experiment.Options{Store: store, Version: l.Version}.NewRunInStore(spec)
-	if err != nil || l.Record(ctx, run.Spec, run.Dir, experiment.Silent{}) != nil || ctx.Err() != nil {
+	if err != nil || l.Record(ctx, run.Spec, run.Dir, experiment.NopObserver{}) != nil || ctx.Err() != nil {
 		return checker.Unknown
 	}
 

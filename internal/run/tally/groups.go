@@ -78,7 +78,7 @@ func (g Group) IsExplained() bool { return g.Example.Failures.First() == g.Signa
 func (g Group) NeedsBrokenOrder() bool { return g.Signature.Fault == signature.UnorderedPowerCut }
 
 // Groups returns the groups: the gravest first, then those that real disks allow, and then the largest. It leaves out the
-// runs that starved, if others make up for them.
+// runs that were inconclusive, if others make up for them.
 func (t *Tally) Groups() []Group {
 	type key struct {
 		signature signature.Signature
@@ -102,7 +102,7 @@ func (t *Tally) Groups() []Group {
 	for k, runs := range members {
 		groups = append(groups, t.newGroup(k.signature, k.outcome, runs))
 	}
-	gravity := []Outcome{Violated, Undecided, Starved, Known}
+	gravity := []Outcome{Violated, Undecided, Inconclusive, Known}
 	slices.SortFunc(groups, func(a, b Group) int {
 		return cmp.Or(
 			cmp.Compare(slices.Index(gravity, a.Outcome), slices.Index(gravity, b.Outcome)),
@@ -116,7 +116,7 @@ func (t *Tally) Groups() []Group {
 }
 
 func (t *Tally) outcomeOf(f signature.Failure) Outcome {
-	f.Incidental = false // it stands for its group
+	f.Secondary = false // it stands for its group
 	switch {
 	case t.Known.Covers(f):
 		return Known

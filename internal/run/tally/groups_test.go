@@ -13,9 +13,9 @@ import (
 var (
 	loss       = signature.Failure{Signature: signature.Signature{Property: "durability", Fault: signature.PowerCut}}
 	outage     = signature.Failure{Signature: signature.Signature{Property: "service"}}
-	aftermath  = signature.Failure{Signature: outage.Signature, Incidental: true}
+	aftermath  = signature.Failure{Signature: outage.Signature, Secondary: true}
 	exit       = signature.Failure{Signature: signature.Signature{Property: signature.Node, Symptom: signature.Exit}}
-	unfinished = signature.Failure{Signature: signature.Unchecked, Incidental: true}
+	unfinished = signature.Failure{Signature: signature.Unchecked, Secondary: true}
 )
 
 func TestAKnownFailureHidesNoOther(t *testing.T) {

@@ -15,9 +15,9 @@ const (
 	// Undecided means that the run may hide a violation, for example because a node exited. No other run makes up
 	// for it.
 	Undecided Outcome = iota
-	// Starved means that the run showed nothing wrong, but proves nothing: too little succeeded in it, or its faults
+	// Inconclusive means that the run showed nothing wrong, but proves nothing: too little succeeded in it, or its faults
 	// had no effect.
-	Starved
+	Inconclusive
 	Passed
 	Violated
 	// Known means that the run failed, but only in ways that the user has listed.
@@ -49,8 +49,8 @@ func (o Outcome) counts(n int) Counts {
 		c.Violated = n
 	case Undecided:
 		c.Undecided = n
-	case Starved:
-		c.Starved = n
+	case Inconclusive:
+		c.Inconclusive = n
 	case Known:
 		c.Known = n
 	}
@@ -68,13 +68,13 @@ func OutcomeOf(v checker.Verdict) Outcome {
 	if isDoubt(v) || slices.ContainsFunc(v.Parts, isDoubt) {
 		return Undecided
 	}
-	return Starved
+	return Inconclusive
 }
 
 // isDoubt reports whether a check is unknown for another reason than a lack of evidence. Only the harmless kinds
 // are listed, so that a new check is never excused by accident.
 func isDoubt(v checker.Verdict) bool {
-	return v.Status == checker.Unknown && v.Kind != checker.ThinEvidence && v.Kind != checker.Interrupted
+	return v.Status == checker.Unknown && v.Kind != checker.InsufficientCoverage && v.Kind != checker.Interrupted
 }
 
 // ViolatedProperty returns the name of the first property that v finds violated, or "" if there is none.
@@ -111,10 +111,10 @@ func Reason(v checker.Verdict) string {
 	return textfmt.Abridge(v.Reason, reasonRunesMax)
 }
 
-// Notes returns the notes with which to add a run that has the verdict v: its own, and the reason if it starved. Such a
+// Notes returns the notes with which to add a run that has the verdict v: its own, and the reason if it was inconclusive. Such a
 // run may get no other mention.
 func Notes(v checker.Verdict, own []string) []string {
-	if OutcomeOf(v) != Starved {
+	if OutcomeOf(v) != Inconclusive {
 		return own
 	}
 	return append(slices.Clip(own), textfmt.Sentence(Reason(v)))

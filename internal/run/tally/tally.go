@@ -5,13 +5,13 @@
 //
 //  1. A violation in any run makes the whole invalid, even if the work failed or was interrupted afterwards.
 //  2. An undecided run makes it unknown.
-//  3. So does a series in which more than a quarter of the runs starved.
+//  3. So does a series in which more than a quarter of the runs were inconclusive.
 //  4. So does a gap: work that was required, and not done.
 //  5. Otherwise it is valid.
 //
 // A run whose failures are all known counts as neither violated nor undecided.
 //
-// A series is a set of runs that can stand in for each other, such as the seeds of one test. So 2 starved seeds
+// A series is a set of runs that can stand in for each other, such as the seeds of one test. So 2 inconclusive seeds
 // among 8 of a store pass, but 2 among 4 do not, however many runs of other stores there are.
 //
 // A tally only grows. A retry is one more run, and does not replace the first.
@@ -29,11 +29,11 @@ import (
 
 // Counts counts runs by their [Outcome]. The remaining runs passed.
 type Counts struct {
-	Runs, Violated, Undecided, Starved, Known int
+	Runs, Violated, Undecided, Inconclusive, Known int
 }
 
 func (c Counts) plus(d Counts) Counts {
-	return Counts{c.Runs + d.Runs, c.Violated + d.Violated, c.Undecided + d.Undecided, c.Starved + d.Starved, c.Known + d.Known}
+	return Counts{c.Runs + d.Runs, c.Violated + d.Violated, c.Undecided + d.Undecided, c.Inconclusive + d.Inconclusive, c.Known + d.Known}
 }
 
 // String describes the runs that did not pass, as in "none failed, 2 undecided".
@@ -48,8 +48,8 @@ func (c Counts) String() string {
 	if c.Undecided > 0 {
 		text += fmt.Sprintf(", %s undecided", textfmt.Number(c.Undecided))
 	}
-	if c.Starved > 0 {
-		text += fmt.Sprintf(", %s tested too little to prove anything", textfmt.Number(c.Starved))
+	if c.Inconclusive > 0 {
+		text += fmt.Sprintf(", %s tested too little to prove anything", textfmt.Number(c.Inconclusive))
 	}
 	return text
 }
@@ -69,7 +69,7 @@ type Tally struct {
 func (t *Tally) Add(series string, o Outcome, notes ...string) {
 	t.AddCounts(series, o.counts(1))
 	// The other runs are reported one by one, and their notes make sense only there.
-	if o == Passed || o == Starved {
+	if o == Passed || o == Inconclusive {
 		t.addNotes(notes)
 	}
 }
@@ -101,7 +101,7 @@ func (t *Tally) Total() (sum Counts) {
 // Tolerates reports whether the runs of a series that have the outcome o allow a valid verdict.
 func (t *Tally) Tolerates(series string, o Outcome) bool {
 	c := t.series[series]
-	return o == Passed || o == Known || o == Starved && 4*c.Starved <= c.Runs
+	return o == Passed || o == Known || o == Inconclusive && 4*c.Inconclusive <= c.Runs
 }
 
 // Verdict returns the verdict on all runs. If it is unknown, its Reason lists every cause.
@@ -127,12 +127,12 @@ func (t *Tally) doubts() (clauses []string) {
 		clauses = append(clauses, textfmt.Count(n, "run")+" stayed undecided")
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.series)) {
-		if c := t.series[name]; !t.Tolerates(name, Starved) {
+		if c := t.series[name]; !t.Tolerates(name, Inconclusive) {
 			runs := textfmt.Count(c.Runs, "run")
 			if name != "" {
 				runs += " of " + name
 			}
-			clauses = append(clauses, fmt.Sprintf("%s of %s tested too little", textfmt.Number(c.Starved), runs))
+			clauses = append(clauses, fmt.Sprintf("%s of %s tested too little", textfmt.Number(c.Inconclusive), runs))
 		}
 	}
 	return append(clauses, t.gaps...)

@@ -23,27 +23,27 @@ func tallyOf(outcomes ...Outcome) *Tally {
 
 func TestOnlyALackOfEvidenceStarvesARun(t *testing.T) {
 	valid := checker.Verdict{Status: checker.Valid}
-	thin := checker.Verdict{Kind: checker.ThinEvidence, Reason: "hardly served"}
+	thin := checker.Verdict{Kind: checker.InsufficientCoverage, Reason: "hardly served"}
 	interrupted := checker.Verdict{Kind: checker.Interrupted}
 	exited := checker.Verdict{Reason: "n1 exited"}
-	require.Equal(t, Starved, OutcomeOf(checker.Merge("run", valid, thin, interrupted)))
+	require.Equal(t, Inconclusive, OutcomeOf(checker.Merge("run", valid, thin, interrupted)))
 	require.Equal(t, Undecided, OutcomeOf(checker.Merge("run", thin, interrupted, exited)))
 	require.Equal(t, Undecided, OutcomeOf(checker.Verdict{}))
 	require.Equal(t, "n1 exited", Reason(checker.Merge("run", thin, exited)))
 }
 
 func TestAQuarterOfEachSeriesMayStarve(t *testing.T) {
-	require.Zero(t, tallyOf(Starved, Passed, Passed, Passed).ExitCode())
-	require.Equal(t, 2, tallyOf(Starved, Passed, Passed).ExitCode())
+	require.Zero(t, tallyOf(Inconclusive, Passed, Passed, Passed).ExitCode())
+	require.Equal(t, 2, tallyOf(Inconclusive, Passed, Passed).ExitCode())
 
 	diluted := tallyOf(slices.Repeat([]Outcome{Passed}, 100)...)
-	diluted.Add("other", Starved)
+	diluted.Add("other", Inconclusive)
 	require.Equal(t, "1 of 1 run of other tested too little", diluted.Verdict().Reason)
 }
 
 func TestNoRunErasesAnother(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		mostlyPassed := append(slices.Repeat([]Outcome{Passed}, 8), Starved, Starved, Undecided, Violated)
+		mostlyPassed := append(slices.Repeat([]Outcome{Passed}, 8), Inconclusive, Inconclusive, Undecided, Violated)
 		outcomes := rapid.SliceOf(rapid.SampledFrom(mostlyPassed)).Draw(t, "outcomes")
 		all := tallyOf(outcomes...)
 		v := all.Verdict()
@@ -76,7 +76,7 @@ func TestOnlyAViolationOutranksAnError(t *testing.T) {
 func TestWarningsThatDifferInNumbersAreMerged(t *testing.T) {
 	var all Tally
 	all.Add("", Passed, "n3 was not compared.", "Stood still for 2.5 s.")
-	all.Add("", Starved, "Stood still for 1,000 s.", "Stood still for 3 s.")
+	all.Add("", Inconclusive, "Stood still for 1,000 s.", "Stood still for 3 s.")
 	require.Equal(t, []string{"In 2 runs: Stood still for 1,000 s.", "In 1 run: n3 was not compared."}, all.WarningLines())
 }
 

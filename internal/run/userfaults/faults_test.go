@@ -63,7 +63,7 @@ func abandon(t *testing.T) {
 }
 
 func healAll(t *testing.T, named bool) (int, error) {
-	return Heal(t.Context(), &owner.Judge{Scope: func(string) bool { return true }, Over: named}, func(string) {})
+	return Heal(t.Context(), &owner.Reaper{Scope: func(string) bool { return true }, Over: named}, func(string) {})
 }
 
 func TestHealCanBeRepeated(t *testing.T) {

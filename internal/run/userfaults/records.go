@@ -160,7 +160,7 @@ func (r *record) read(root *os.Root, name string) error {
 // If a fault cannot be healed, its record is normally kept for another attempt. The exception is when the
 // user has declared the run to be over (judge.Over). The record is then deleted anyway, and the error tells
 // the user to heal the fault by hand.
-func Heal(ctx context.Context, judge *owner.Judge, log func(string)) (healed int, err error) {
+func Heal(ctx context.Context, judge *owner.Reaper, log func(string)) (healed int, err error) {
 	records, err := readRecords()
 	for _, r := range records {
 		if !judge.Condemns(r.Run, r.Owner) {

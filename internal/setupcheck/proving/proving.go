@@ -153,7 +153,7 @@ func currentView(ctx context.Context, c cluster.Cluster) nemesis.View {
 		return v
 	}
 	for _, n := range roles.LeaderNodes() {
-		if s, err := observer.Status(ctx, n); err == nil && s.Leads {
+		if s, err := observer.Status(ctx, n); err == nil && s.IsLeader {
 			v.Leader = n
 		}
 	}

@@ -29,7 +29,7 @@ func (c *opaqueLeaderCluster) Await(_ context.Context, until time.Duration) (clu
 
 func (c *opaqueLeaderCluster) Status(_ context.Context, n history.NodeID) (cluster.Status, error) {
 	c.asked[n] = true
-	s := cluster.Status{Node: n, Leads: n == "n3"}
+	s := cluster.Status{Node: n, IsLeader: n == "n3"}
 	if c.asked["n3"] {
 		s.Leader = "n3"
 	}

@@ -11,7 +11,7 @@ import (
 
 // recording holds all calls that a ledger received in one run, and the disks' answers.
 type recording struct {
-	facts  []func(*Ledger)
+	facts  []func(*Checker)
 	hards  []raft.HardState
 	terms  []held
 	replay bool

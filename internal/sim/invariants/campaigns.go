@@ -37,17 +37,17 @@ type campaignPermit struct {
 }
 
 // recordCampaignMessage records vote requests, granted pre-votes and TimeoutNow messages.
-func (l *Ledger) recordCampaignMessage(sv *server, m *raft.Message) {
+func (ck *Checker) recordCampaignMessage(sv *server, m *raft.Message) {
 	switch {
 	case m.Type == raft.Vote:
-		if c := (candidacy{m.Term, sv.id, m.Index, m.LogTerm}); !slices.Contains(l.voteRequests, c) {
-			l.voteRequests = append(l.voteRequests, c)
+		if c := (candidacy{m.Term, sv.id, m.Index, m.LogTerm}); !slices.Contains(ck.voteRequests, c) {
+			ck.voteRequests = append(ck.voteRequests, c)
 		}
 	case m.Type == raft.PreVoteReply && !m.Refused:
-		l.permits = append(l.permits, campaignPermit{ballot: ballot{m.Term, sv.id, m.To}})
+		ck.permits = append(ck.permits, campaignPermit{ballot: ballot{m.Term, sv.id, m.To}})
 	case m.Type == raft.TimeoutNow:
 		sv.transferTerm = m.Term
-		l.permits = append(l.permits, campaignPermit{ballot{m.Term + 1, sv.id, m.To}, true})
+		ck.permits = append(ck.permits, campaignPermit{ballot{m.Term + 1, sv.id, m.To}, true})
 	}
 }
 
@@ -55,9 +55,9 @@ func (l *Ledger) recordCampaignMessage(sv *server, m *raft.Message) {
 // that candidate's log must be up to date (I22). If the server votes for itself, it must have been allowed to
 // campaign (D23).
 //
-// The vote is not checked if p also changes the log, because the ledger cannot tell whether the server voted
+// The vote is not checked if p also changes the log, because the Checker cannot tell whether the server voted
 // before or after that change.
-func (l *Ledger) checkVote(sv *server, p *replica.Persist) {
+func (ck *Checker) checkVote(sv *server, p *replica.Persist) {
 	if p.Hard == nil || p.Hard.Vote == raft.None || *p.Hard == sv.hard {
 		return
 	}
@@ -67,36 +67,36 @@ func (l *Ledger) checkVote(sv *server, p *replica.Persist) {
 	}
 	term := p.Hard.Term
 	if p.Hard.Vote == sv.id {
-		l.checkCampaign(sv, term)
+		ck.checkCampaign(sv, term)
 		return
 	}
-	i := slices.IndexFunc(l.voteRequests, func(c candidacy) bool { return c.term == term && c.id == p.Hard.Vote })
+	i := slices.IndexFunc(ck.voteRequests, func(c candidacy) bool { return c.term == term && c.id == p.Hard.Vote })
 	if i < 0 {
 		return
 	}
-	c := l.voteRequests[i]
+	c := ck.voteRequests[i]
 	if own := sv.log.lastTerm(); cmp.Or(cmp.Compare(c.lastTerm, own), cmp.Compare(c.lastIndex, sv.log.last())) < 0 {
-		l.warn(upToDateVotes, sv,
+		ck.warn(upToDateVotes, sv,
 			"%s voted in term %d for %s, whose log ends at entry %d of term %d; its own ends at entry %d of term %d",
 			sv.id, term, c.id, c.lastIndex, c.lastTerm, sv.log.last(), own)
 	}
 }
 
 // checkCampaign checks that a candidate had a majority of pre-votes, or a TimeoutNow.
-func (l *Ledger) checkCampaign(sv *server, term uint64) {
+func (ck *Checker) checkCampaign(sv *server, term uint64) {
 	votes, voters := 0, 0
 	for _, s := range sv.log.latestConfig().configuration.Servers {
 		if s.Learner {
 			continue
 		}
 		voters++
-		if s.ID == sv.id || slices.Contains(l.permits, campaignPermit{ballot: ballot{term, s.ID, sv.id}}) {
+		if s.ID == sv.id || slices.Contains(ck.permits, campaignPermit{ballot: ballot{term, s.ID, sv.id}}) {
 			votes++
 		}
 	}
 	askedTo := func(e campaignPermit) bool { return e.isTransfer && e.term == term && e.to == sv.id }
-	if votes <= voters/2 && !slices.ContainsFunc(l.permits, askedTo) {
-		l.recordDesignDifference(preVoteFirst, sv,
+	if votes <= voters/2 && !slices.ContainsFunc(ck.permits, askedTo) {
+		ck.recordDesignDifference(preVoteFirst, sv,
 			"%s campaigned in term %d although only %d of %d voters had said that "+
 				"it could win, and no leader had asked it to",
 			sv.id, term, votes, voters)

@@ -20,7 +20,7 @@ var stateMachineSafety = rulebook.ByID("I4")
 // I5, equal states: all servers have the same state after applying the same entry (paper §2: replicated state
 // machines compute identical states).
 //
-// The ledger applies the committed entries to the oracle (oracle.Store), an independent implementation of the
+// The Checker applies the committed entries to the oracle (oracle.Store), an independent implementation of the
 // state machine. After every step, it compares the hash of the server's state with the oracle's hash at the
 // same index. Comparing the servers only with each other would miss a bug in their state machine (package
 // kv), because such a bug affects all servers alike.
@@ -65,15 +65,15 @@ func (c *chain) configuration(index uint64) *indexedConfig {
 }
 
 // advanceCommit records that a server has committed its log up to the index upTo. It checks that each newly
-// committed entry matches l.chain, the committed log that all servers must agree on. If the server is the
-// first to commit an entry, the entry is appended to l.chain.
-func (l *Ledger) advanceCommit(sv *server, upTo uint64) {
+// committed entry matches ck.chain, the committed log that all servers must agree on. If the server is the
+// first to commit an entry, the entry is appended to ck.chain.
+func (ck *Checker) advanceCommit(sv *server, upTo uint64) {
 	for index := max(sv.commit, sv.log.base) + 1; index <= upTo; index++ {
 		e := sv.log.entries[index-sv.log.base-1]
-		if index > l.chain.last() {
-			l.extendChain(sv, index, e)
-		} else if c := l.chain.entries[index]; c.entry != e {
-			l.fail(stateMachineSafety, sv,
+		if index > ck.chain.last() {
+			ck.extendChain(sv, index, e)
+		} else if c := ck.chain.entries[index]; c.entry != e {
+			ck.fail(stateMachineSafety, sv,
 				"%s committed entry %d of term %d, but the one of term %d was already committed",
 				sv.id, index, e.term, c.term)
 		}
@@ -81,48 +81,48 @@ func (l *Ledger) advanceCommit(sv *server, upTo uint64) {
 	sv.commit = upTo
 }
 
-// extendChain appends e to l.chain, the committed log that all servers must agree on. It also applies e to
-// the ledger's own state machine, to learn the state and the result that the servers should get.
-func (l *Ledger) extendChain(sv *server, index uint64, e entry) {
-	content := l.seen.find(index, e.term)
+// extendChain appends e to ck.chain, the committed log that all servers must agree on. It also applies e to
+// the Checker's own state machine, to learn the state and the result that the servers should get.
+func (ck *Checker) extendChain(sv *server, index uint64, e entry) {
+	content := ck.seen.find(index, e.term)
 	c := committedEntry{entry: e}
 	var command *kv.Command
 	switch content.Kind {
 	case raft.Command:
 		decoded, err := kv.Decode(content.Data)
 		if err != nil {
-			l.fail(stateMachineSafety, sv, "%s committed entry %d of term %d, which is not a valid command: %v",
+			ck.fail(stateMachineSafety, sv, "%s committed entry %d of term %d, which is not a valid command: %v",
 				sv.id, index, e.term, err)
 		}
 		command = &decoded
 	case raft.Reconfigure:
-		l.chain.configs = append(l.chain.configs, indexedConfig{index, *content.Configuration})
+		ck.chain.configs = append(ck.chain.configs, indexedConfig{index, *content.Configuration})
 	}
-	result, effective := l.chain.store.Apply(command)
-	c.state = l.chain.store.Hash()
+	result, effective := ck.chain.store.Apply(command)
+	c.state = ck.chain.store.Hash()
 	if command != nil {
 		if command.Op == kv.Expire && result.Found {
-			l.chain.expired = index
+			ck.chain.expired = index
 		}
 		c.remark = describeOutcome(command, &result, effective)
-		c.write = l.writes.recordCommit(index, command, e.hash, result, effective)
-		l.consumeSubmission(sv, command, e.hash)
+		c.write = ck.writes.recordCommit(index, command, e.hash, result, effective)
+		ck.consumeSubmission(sv, command, e.hash)
 		if effective && command.Client != "" {
-			l.checkRefused(sv, command)
+			ck.checkRefused(sv, command)
 		}
 	}
-	l.chain.entries = append(l.chain.entries, c)
+	ck.chain.entries = append(ck.chain.entries, c)
 }
 
 // checkState checks that a server's state is the one that results from the committed entries, up to the
 // server's applied index. The two states are compared by hash. The step's effects only serve to describe a difference.
-func (l *Ledger) checkState(sv *server, s *replica.Status, effects []replica.Effect) {
-	l.checkApplied(sv, s)
-	if state := l.chain.entries[s.Applied].state; s.StateHash != state {
+func (ck *Checker) checkState(sv *server, s *replica.Status, effects []replica.Effect) {
+	ck.checkApplied(sv, s)
+	if state := ck.chain.entries[s.Applied].state; s.StateHash != state {
 		broken := equalStates
 		if s.Applied == sv.log.base { // the state is exactly the snapshot's
 			broken = snapshotContent
 		}
-		l.fail(broken, sv, "%s %s", sv.id, l.describeWrongState(sv, effects))
+		ck.fail(broken, sv, "%s %s", sv.id, ck.describeWrongState(sv, effects))
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // This file checks the servers' replies to clients. The expected replies come from the "oracle", an
-// oracle.Store. It is an independent state machine to which the ledger applies every committed entry.
+// oracle.Store. It is an independent state machine to which the Checker applies every committed entry.
 //
 // A command "has a session" if it carries a client ID and a sequence number, which identify the command
 // across retries.
@@ -45,7 +45,7 @@ var exactlyOnce = rulebook.ByID("I14")
 // openRequest is a request that was not answered yet.
 type openRequest struct {
 	request replica.Request
-	floor   uint64 // Ledger.Floor when the client began the operation
+	floor   uint64 // Checker.Floor when the client began the operation
 	// These fields record the server's state when the request arrived:
 	//   - ledTerm is the term that it was leading, or 0 if it was not the leader.
 	//   - round is its latest read round (see roundAck).
@@ -54,7 +54,7 @@ type openRequest struct {
 	sentTimeoutNow              bool // the server had sent TimeoutNow in ledTerm
 }
 
-// commandIndex holds the committed commands, so that the ledger can look up the command that a reply refers
+// commandIndex holds the committed commands, so that the Checker can look up the command that a reply refers
 // to. A command with a session is keyed by its client and sequence number. Any other command is keyed by its
 // hash.
 type commandIndex struct {
@@ -143,14 +143,14 @@ func (c *committedCommand) tookEffect(change *kv.Change) bool {
 
 // checkExactlyOnce checks that a server did not execute a command a second time. c is the state change that
 // the server wrote when it applied a committed entry.
-func (l *Ledger) checkExactlyOnce(sv *server, c *kv.Change) {
-	w := l.chain.entries[c.Applied].write
+func (ck *Checker) checkExactlyOnce(sv *server, c *kv.Change) {
+	w := ck.chain.entries[c.Applied].write
 	if w == nil || !w.tookEffect(c) {
 		return
 	}
 	known := func(e effect) bool { return e.index == c.Applied }
 	if w.applied != 0 && w.applied != c.Applied && !slices.ContainsFunc(w.effects, known) {
-		l.fail(exactlyOnce, sv,
+		ck.fail(exactlyOnce, sv,
 			"%s applied command %d of client %q at entry %d, although it had already taken effect at entry %d",
 			sv.id, w.command.Seq, w.command.Client, c.Applied, w.applied)
 	}
@@ -158,7 +158,7 @@ func (l *Ledger) checkExactlyOnce(sv *server, c *kv.Change) {
 }
 
 // checkReply checks a reply to a recorded request.
-func (l *Ledger) checkReply(sv *server, r *replica.Reply) {
+func (ck *Checker) checkReply(sv *server, r *replica.Reply) {
 	q, open := sv.open[r.ID]
 	if !open {
 		return
@@ -167,61 +167,61 @@ func (l *Ledger) checkReply(sv *server, r *replica.Reply) {
 	definite := r.Err != nil && r.Err.Definite
 	switch req := &q.request; {
 	case r.Err != nil && r.Result.Code >= kv.TooLarge && req.Watch == nil: // the store could not execute the command
-		l.checkWrite(sv, &req.Command, &r.Result)
+		ck.checkWrite(sv, &req.Command, &r.Result)
 	case definite && req.Command.Client == "" && req.Command.Op != 0:
-		l.consumeSubmission(sv, &req.Command, hashCommand(&req.Command))
+		ck.consumeSubmission(sv, &req.Command, hashCommand(&req.Command))
 	case definite && req.Command.Client != "":
-		a := l.writes.attemptsOf(&req.Command)
+		a := ck.writes.attemptsOf(&req.Command)
 		a.refused++
 		if r.Err.Code == replica.SessionExpired || r.Err.Code == replica.StaleSequence {
 			a.refused = a.asked // all attempts carry the same sequence number, so all are refused
 		}
-		l.checkRefused(sv, &req.Command)
+		ck.checkRefused(sv, &req.Command)
 	case r.Err != nil || req.Transfer != nil:
 	case req.Change != nil:
-		l.checkChange(sv, r)
+		ck.checkChange(sv, r)
 	case req.Watch != nil:
-		l.checkWatch(sv, req.Watch, &r.Result)
+		ck.checkWatch(sv, req.Watch, &r.Result)
 	case req.Read != nil:
-		l.checkRead(sv, req.Read, q.floor, &r.Result)
-		l.checkConfirmed(sv, &q)
+		ck.checkRead(sv, req.Read, q.floor, &r.Result)
+		ck.checkConfirmed(sv, &q)
 	default:
-		l.checkWrite(sv, &req.Command, &r.Result)
+		ck.checkWrite(sv, &req.Command, &r.Result)
 	}
 }
 
-func (l *Ledger) checkRead(sv *server, read *replica.Read, floor uint64, result *kv.Result) {
+func (ck *Checker) checkRead(sv *server, read *replica.Read, floor uint64, result *kv.Result) {
 	if read.Consistency != replica.Stale {
 		if sv.applied < floor {
-			l.fail(freshReads, sv, "%s answered a %s read from its state at entry %d, "+
+			ck.fail(freshReads, sv, "%s answered a %s read from its state at entry %d, "+
 				"but entry %d had been acknowledged before the read began",
 				sv.id, read.Consistency, sv.applied, floor)
 		}
-		l.floor = max(l.floor, sv.applied)
+		ck.floor = max(ck.floor, sv.applied)
 	}
-	if want := l.chain.store.Read(read.Query, sv.applied); !sameResult(&want, result) {
+	if want := ck.chain.store.Read(read.Query, sv.applied); !sameResult(&want, result) {
 		mistake := "gave a wrong answer to a read"
 		if want.More && !result.More && slices.Equal(want.Items, result.Items) {
 			mistake = "cut a range read short without saying that more keys follow"
 		}
-		l.fail(trueReplies, sv, "%s %s: the read of %s got %s instead of %s, the state at entry %d",
+		ck.fail(trueReplies, sv, "%s %s: the read of %s got %s instead of %s, the state at entry %d",
 			sv.id, mistake, formatFields(read.Query), formatFields(*result), formatFields(want), sv.applied)
 	}
 }
 
 // checkWatch checks that a watch returned exactly the changes after w.After, up to result.Revision.
-func (l *Ledger) checkWatch(sv *server, w *kv.Watch, result *kv.Result) {
+func (ck *Checker) checkWatch(sv *server, w *kv.Watch, result *kv.Result) {
 	if result.Revision < w.After || result.Revision > max(w.After, sv.applied) {
-		l.fail(trueReplies, sv,
+		ck.fail(trueReplies, sv,
 			"%s told a watch that had reached revision %d to go on from revision %d, with its own state at entry %d",
 			sv.id, w.After, result.Revision, sv.applied)
 	}
-	if want := l.chain.store.Changes(*w, min(result.Revision, sv.applied)); !slices.Equal(want, result.Events) {
+	if want := ck.chain.store.Changes(*w, min(result.Revision, sv.applied)); !slices.Equal(want, result.Events) {
 		sent := "the wrong changes"
 		if len(result.Events) != len(want) {
 			sent = fmt.Sprintf("%s instead of %d", textfmt.Count(len(result.Events), "change"), len(want))
 		}
-		l.fail(trueReplies, sv, "%s sent a watch %s: up to entry %d, the watch of %s got %+v instead of %+v",
+		ck.fail(trueReplies, sv, "%s sent a watch %s: up to entry %d, the watch of %s got %+v instead of %+v",
 			sv.id, sent, result.Revision, formatFields(w.Query), result.Events, want)
 	}
 }
@@ -232,7 +232,7 @@ var promptWatches = rulebook.ByID("D35")
 
 // checkWatches checks that no open watch has missed a change. It runs after a step that received a
 // watch or applied an entry.
-func (l *Ledger) checkWatches(sv *server) {
+func (ck *Checker) checkWatches(sv *server) {
 	sv.hasWatch, sv.newWatch = false, false
 	// If several watches missed a change, report the lowest ID, so that map order cannot affect the message.
 	firstID, firstMissed := uint64(0), 0
@@ -241,7 +241,7 @@ func (l *Ledger) checkWatches(sv *server) {
 		if q.request.Watch == nil || q.request.Watch.After >= sv.applied {
 			continue
 		}
-		missed := len(l.chain.store.Changes(*q.request.Watch, sv.applied))
+		missed := len(ck.chain.store.Changes(*q.request.Watch, sv.applied))
 		if missed > 0 && (firstMissed == 0 || id < firstID) {
 			firstID, firstMissed = id, missed
 		}
@@ -254,60 +254,60 @@ func (l *Ledger) checkWatches(sv *server) {
 	if sv.hasInstalled {
 		cause = "installed a snapshot of entry"
 	}
-	l.recordDesignDifference(promptWatches, sv, "%s %s %d, but did not tell a waiting watch (request %d) of %s",
+	ck.recordDesignDifference(promptWatches, sv, "%s %s %d, but did not tell a waiting watch (request %d) of %s",
 		sv.id, cause, sv.applied, firstID, textfmt.Count(firstMissed, "change"))
 }
 
 // checkChange checks the successful reply to a membership change. The configuration in the reply must have
 // been committed.
-func (l *Ledger) checkChange(sv *server, r *replica.Reply) {
-	for i := len(l.chain.configs) - 1; i >= 0; i-- {
-		if p := &l.chain.configs[i]; sameServers(p.configuration, r.Configuration) {
-			l.floor = max(l.floor, p.index)
+func (ck *Checker) checkChange(sv *server, r *replica.Reply) {
+	for i := len(ck.chain.configs) - 1; i >= 0; i-- {
+		if p := &ck.chain.configs[i]; sameServers(p.configuration, r.Configuration) {
+			ck.floor = max(ck.floor, p.index)
 			return
 		}
 	}
-	l.fail(trueReplies, sv, "%s answered a change of the members with the configuration (%v), which was never committed",
+	ck.fail(trueReplies, sv, "%s answered a change of the members with the configuration (%v), which was never committed",
 		sv.id, r.Configuration)
 }
 
 // checkWrite checks the result that a server returned for the command c, by comparing it with the correct
 // result of c's committed entry. If the client retried c within a session, the log may hold several entries for
 // c. checkWrite then uses the entry that was executed, and ignores the duplicates.
-func (l *Ledger) checkWrite(sv *server, c *kv.Command, result *kv.Result) {
+func (ck *Checker) checkWrite(sv *server, c *kv.Command, result *kv.Result) {
 	if c.Client == "" {
-		l.checkSessionlessWrite(sv, c, result)
+		ck.checkSessionlessWrite(sv, c, result)
 		return
 	}
-	w := l.writes.byID[commandID{c.Client, c.Seq}]
+	w := ck.writes.byID[commandID{c.Client, c.Seq}]
 	switch {
 	case w == nil:
-		l.fail(trueReplies, sv, "%s confirmed command %d of client %q, which was never committed",
+		ck.fail(trueReplies, sv, "%s confirmed command %d of client %q, which was never committed",
 			sv.id, c.Seq, c.Client)
 	case !sameCommand(&w.command, c):
-		l.fail(trueReplies, sv,
+		ck.fail(trueReplies, sv,
 			"%s confirmed command %d of client %q, but a different command was committed under that number",
 			sv.id, c.Seq, c.Client)
 	case len(w.effects) == 0:
-		l.fail(trueReplies, sv, "%s confirmed command %d of client %q, which had no effect", sv.id, c.Seq, c.Client)
+		ck.fail(trueReplies, sv, "%s confirmed command %d of client %q, which had no effect", sv.id, c.Seq, c.Client)
 	case w.applied == 0:
-		l.fail(trueReplies, sv, "%s answered command %d of client %q, but did not record it in the client's session: "+
+		ck.fail(trueReplies, sv, "%s answered command %d of client %q, but did not record it in the client's session: "+
 			"the result was %s", sv.id, c.Seq, c.Client, formatFields(*result))
 	default:
-		l.checkResult(sv, c, w, result)
+		ck.checkResult(sv, c, w, result)
 	}
 }
 
 // checkRefused checks that a refused command did not take effect. The command counts as refused if every
 // attempt to submit it got a definite error, one that promises no effect.
-func (l *Ledger) checkRefused(sv *server, c *kv.Command) {
-	w, a := l.writes.byID[commandID{c.Client, c.Seq}], l.writes.attemptsOf(c)
+func (ck *Checker) checkRefused(sv *server, c *kv.Command) {
+	w, a := ck.writes.byID[commandID{c.Client, c.Seq}], ck.writes.attemptsOf(c)
 	if w == nil || a.asked == 0 || a.refused < a.asked {
 		return
 	}
 	for _, e := range w.effects {
 		if e.result.Code == kv.Done {
-			l.fail(trueReplies, sv, "%s told client %q that its command %d had no effect, but it took effect at entry %d",
+			ck.fail(trueReplies, sv, "%s told client %q that its command %d had no effect, but it took effect at entry %d",
 				sv.id, c.Client, c.Seq, e.index)
 		}
 	}
@@ -315,36 +315,36 @@ func (l *Ledger) checkRefused(sv *server, c *kv.Command) {
 
 // checkResult checks that a reply's result is the one that the oracle computed for c. If c took effect more
 // than once (see exactlyOnce), any of its results is accepted.
-func (l *Ledger) checkResult(sv *server, c *kv.Command, w *committedCommand, result *kv.Result) {
+func (ck *Checker) checkResult(sv *server, c *kv.Command, w *committedCommand, result *kv.Result) {
 	for i := range w.effects {
 		if e := &w.effects[i]; sameResult(&e.result, result) {
-			l.floor = max(l.floor, e.index)
+			ck.floor = max(ck.floor, e.index)
 			return
 		}
 	}
 	e := w.effects[0]
-	l.fail(trueReplies, sv, "%s gave a wrong result for a client's %s: command %d of client %q got %s instead of %s, "+
+	ck.fail(trueReplies, sv, "%s gave a wrong result for a client's %s: command %d of client %q got %s instead of %s, "+
 		"its result at entry %d",
 		sv.id, describeCommand(c), c.Seq, c.Client, formatFields(*result), formatFields(e.result), e.index)
 }
 
 // checkSessionlessWrite checks the result that a server returned for a command without a session. Such a
 // command has no ID, so its committed entry is found by content. Each entry can account for only one reply.
-func (l *Ledger) checkSessionlessWrite(sv *server, c *kv.Command, result *kv.Result) {
+func (ck *Checker) checkSessionlessWrite(sv *server, c *kv.Command, result *kv.Result) {
 	key := hashCommand(c)
-	fitting := l.writes.sessionless[key]
+	fitting := ck.writes.sessionless[key]
 	for i := range fitting {
 		if w := &fitting[i]; sameCommand(&w.command, c) && sameResult(&w.effects[0].result, result) {
-			l.floor = max(l.floor, w.effects[0].index)
-			l.writes.sessionless[key] = append(fitting[:i], fitting[i+1:]...)
+			ck.floor = max(ck.floor, w.effects[0].index)
+			ck.writes.sessionless[key] = append(fitting[:i], fitting[i+1:]...)
 			return
 		}
 	}
 	if len(fitting) == 0 {
-		l.fail(trueReplies, sv, "%s acknowledged a client's %s, although no entry for it was committed: the result was %s",
+		ck.fail(trueReplies, sv, "%s acknowledged a client's %s, although no entry for it was committed: the result was %s",
 			sv.id, describeCommand(c), formatFields(*result))
 	}
-	l.fail(trueReplies, sv, "%s acknowledged a client's %s with a result that no committed entry explains: the result was %s",
+	ck.fail(trueReplies, sv, "%s acknowledged a client's %s with a result that no committed entry explains: the result was %s",
 		sv.id, describeCommand(c), formatFields(*result))
 }
 
@@ -417,16 +417,16 @@ var noExtraCommits = rulebook.ByID("I32")
 // consumeSubmission checks the rule noExtraCommits for the command c, whose hash (see hashCommand) is hash. It is
 // called when c is committed. If c has no session, it is also called when c is definitely refused.
 //
-// l.pending counts how often clients have submitted each command. Each call uses up one submission, so the rule is
+// ck.pending counts how often clients have submitted each command. Each call uses up one submission, so the rule is
 // broken if the count drops below zero. That is only a warning, and the other checks continue. A kv.Expire command
 // is exempt, because the leader proposes it without a client.
-func (l *Ledger) consumeSubmission(sv *server, c *kv.Command, hash uint64) {
+func (ck *Checker) consumeSubmission(sv *server, c *kv.Command, hash uint64) {
 	if c.Op == kv.Expire {
 		return
 	}
-	l.pending[hash]--
-	if l.pending[hash] < 0 {
-		l.warn(noExtraCommits, sv, "%s committed or refused a %s of key %q once more than clients had asked for it",
+	ck.pending[hash]--
+	if ck.pending[hash] < 0 {
+		ck.warn(noExtraCommits, sv, "%s committed or refused a %s of key %q once more than clients had asked for it",
 			sv.id, c.Op, c.Key)
 	}
 }

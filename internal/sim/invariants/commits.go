@@ -12,7 +12,7 @@ import (
 var majorityCommit = rulebook.ByID("I9")
 
 // checkNewCommit checks a commit index that no server has reached before.
-func (l *Ledger) checkNewCommit(sv *server, s *replica.Status) {
+func (ck *Checker) checkNewCommit(sv *server, s *replica.Status) {
 	index := s.Commit
 	term, _ := sv.log.term(index)
 	led := sv.role == raft.Leader
@@ -22,17 +22,17 @@ func (l *Ledger) checkNewCommit(sv *server, s *replica.Status) {
 	// cannot tell which voters that leader counted, so we skip the majority check.
 	switch {
 	case s.Role == raft.Leader && term != s.Term:
-		l.fail(majorityCommit, sv,
+		ck.fail(majorityCommit, sv,
 			"%s, the leader of term %d, committed entry %d of the earlier term %d by counting copies",
 			sv.id, s.Term, index, term)
 	case s.Role == raft.Leader:
-		l.checkMajority(sv, index, term)
+		ck.checkMajority(sv, index, term)
 	case !led:
-		l.fail(majorityCommit, sv, "%s committed entry %d, but leaders had committed only entries up to %d",
-			sv.id, index, l.chain.last())
+		ck.fail(majorityCommit, sv, "%s committed entry %d, but leaders had committed only entries up to %d",
+			sv.id, index, ck.chain.last())
 	}
-	l.recordTermCommit(term, index)
-	l.checkEarlierElections(sv, index, term)
+	ck.recordTermCommit(term, index)
+	ck.checkEarlierElections(sv, index, term)
 }
 
 // checkMajority checks that the newly committed entry with this index and term is durable on a majority of
@@ -40,7 +40,7 @@ func (l *Ledger) checkNewCommit(sv *server, s *replica.Status) {
 //
 // The leader may have changed its configuration during the step. A majority of any configuration that it
 // could have used will do.
-func (l *Ledger) checkMajority(sv *server, index, term uint64) {
+func (ck *Checker) checkMajority(sv *server, index, term uint64) {
 	var held, voters int
 	points := sv.log.configs
 	for i := range points {
@@ -55,23 +55,23 @@ func (l *Ledger) checkMajority(sv *server, index, term uint64) {
 				continue
 			}
 		}
-		held, voters = l.countReplicas(points[i].configuration, index, term)
+		held, voters = ck.countReplicas(points[i].configuration, index, term)
 		if held > voters/2 {
 			return
 		}
 	}
-	l.fail(majorityCommit, sv, "%s committed entry %d of term %d when only %d of %d voters had it on disk",
+	ck.fail(majorityCommit, sv, "%s committed entry %d of term %d when only %d of %d voters had it on disk",
 		sv.id, index, term, held, voters)
 }
 
 // countReplicas returns the number of voters that have an entry on disk, and the total number of voters.
-func (l *Ledger) countReplicas(c raft.Configuration, index, term uint64) (held, voters int) {
+func (ck *Checker) countReplicas(c raft.Configuration, index, term uint64) (held, voters int) {
 	for _, s := range c.Servers {
 		if s.Learner {
 			continue
 		}
 		voters++
-		if sv := l.find(s.ID); sv != nil && sv.holds(index, term) {
+		if sv := ck.find(s.ID); sv != nil && sv.holds(index, term) {
 			held++
 		}
 	}

@@ -42,14 +42,14 @@ type promises struct {
 // checkMessage checks that a message agrees with the sender's earlier messages and with the state on its disk.
 // currentTerm is the sender's term now. It may be later than m.Term, because a message can be held back until a
 // disk write completes.
-func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
-	l.recordCampaignMessage(sv, m)
+func (ck *Checker) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
+	ck.recordCampaignMessage(sv, m)
 	grantsPreVote := m.Type == raft.PreVoteReply && !m.Refused
 	if m.Type == raft.PreVote || grantsPreVote {
 		return
 	}
 	if m.Term < sv.promised.term {
-		l.fail(monotoneTermOneVote, sv, "%s sent a message (%s) in term %d after it had sent messages in term %d",
+		ck.fail(monotoneTermOneVote, sv, "%s sent a message (%s) in term %d after it had sent messages in term %d",
 			sv.id, m.Type, m.Term, sv.promised.term)
 	}
 	sv.promised.term = m.Term
@@ -57,14 +57,14 @@ func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
 	case raft.Append, raft.Snapshot, raft.TimeoutNow:
 		sv.round = max(sv.round, m.Round)
 		if m.Term != sv.ledTerm {
-			l.recordLeader(sv, m.Term, sv.log.last(), sv.log.lastTerm())
+			ck.recordLeader(sv, m.Term, sv.log.last(), sv.log.lastTerm())
 		}
-		l.checkImpliedVote(sv, m, sv.id)
+		ck.checkImpliedVote(sv, m, sv.id)
 	case raft.Vote:
-		l.checkImpliedVote(sv, m, sv.id)
+		ck.checkImpliedVote(sv, m, sv.id)
 	case raft.VoteReply:
 		if !m.Refused {
-			l.checkImpliedVote(sv, m, m.To)
+			ck.checkImpliedVote(sv, m, m.To)
 		}
 	case raft.AppendReply:
 		sv.recordRoundAck(m)
@@ -72,14 +72,14 @@ func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
 		// a new leader may have replaced them. That is harmless, because the new leader ignores replies from
 		// old terms.
 		if !m.Refused && m.Term == currentTerm {
-			l.checkAck(sv, m)
+			ck.checkAck(sv, m)
 		}
 	}
 	if m.Term <= sv.promised.durable {
 		return
 	}
 	if hard := sv.disk.DurableHard(); hard.Term < m.Term {
-		l.fail(durableBeforeSent, sv, "%s sent a message (%s) in term %d before that term was synced to disk",
+		ck.fail(durableBeforeSent, sv, "%s sent a message (%s) in term %d before that term was synced to disk",
 			sv.id, m.Type, m.Term)
 	}
 	sv.promised.durable = m.Term
@@ -89,36 +89,36 @@ func (l *Ledger) checkMessage(sv *server, m *raft.Message, currentTerm uint64) {
 // request or a leader's message shows that the sender voted for itself.
 //
 // checkImpliedVote checks that the vote revealed by m is durable, and is the sender's only vote in m.Term.
-func (l *Ledger) checkImpliedVote(sv *server, m *raft.Message, vote raft.ID) {
+func (ck *Checker) checkImpliedVote(sv *server, m *raft.Message, vote raft.ID) {
 	p := &sv.promised
 	if p.votedIn == m.Term {
 		if p.vote != vote {
-			l.fail(monotoneTermOneVote, sv, "%s voted twice in term %d, for %s and then for %s",
+			ck.fail(monotoneTermOneVote, sv, "%s voted twice in term %d, for %s and then for %s",
 				sv.id, m.Term, p.vote, vote)
 		}
 		return
 	}
 	p.votedIn, p.vote = m.Term, vote
-	l.ballots = append(l.ballots, ballot{m.Term, sv.id, vote})
+	ck.ballots = append(ck.ballots, ballot{m.Term, sv.id, vote})
 	hard := sv.disk.DurableHard()
 	otherVote := hard.Term == m.Term && hard.Vote != vote
 	if hard.Term < m.Term || otherVote {
 		if m.Type != raft.Vote && m.Type != raft.VoteReply {
-			l.fail(durableBeforeSent, sv, "%s led term %d before its vote for itself was synced to disk", sv.id, m.Term)
+			ck.fail(durableBeforeSent, sv, "%s led term %d before its vote for itself was synced to disk", sv.id, m.Term)
 		}
-		l.fail(durableBeforeSent, sv, "%s sent its term %d vote for %s before it was synced to disk", sv.id, m.Term, vote)
+		ck.fail(durableBeforeSent, sv, "%s sent its term %d vote for %s before it was synced to disk", sv.id, m.Term, vote)
 	}
 }
 
 // checkAck checks that the entries acknowledged by an AppendReply are durable.
-func (l *Ledger) checkAck(sv *server, m *raft.Message) {
+func (ck *Checker) checkAck(sv *server, m *raft.Message) {
 	p, match := &sv.promised, m.Match
 	alreadyChecked := m.Term == p.ackedIn && match <= p.acked
 	if match == 0 || alreadyChecked {
 		return
 	}
 	if match > sv.log.last() {
-		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d, but its log ended at entry %d",
+		ck.fail(durableBeforeSent, sv, "%s acknowledged entry %d, but its log ended at entry %d",
 			sv.id, match, sv.log.last())
 	}
 	want, held := sv.log.term(match)
@@ -131,10 +131,10 @@ func (l *Ledger) checkAck(sv *server, m *raft.Message) {
 	}
 	switch {
 	case !durable:
-		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d in term %d before it was synced to disk",
+		ck.fail(durableBeforeSent, sv, "%s acknowledged entry %d in term %d before it was synced to disk",
 			sv.id, match, m.Term)
 	case held && term != want:
-		l.fail(durableBeforeSent, sv, "%s acknowledged entry %d of term %d while its disk still had one of term %d",
+		ck.fail(durableBeforeSent, sv, "%s acknowledged entry %d of term %d while its disk still had one of term %d",
 			sv.id, match, want, term)
 	}
 	p.ackedIn = m.Term
@@ -143,30 +143,30 @@ func (l *Ledger) checkAck(sv *server, m *raft.Message) {
 }
 
 // checkWithdrawal reports a violation if a server has dropped an entry that it acknowledged in the same term.
-func (l *Ledger) checkWithdrawal(sv *server, term uint64) {
+func (ck *Checker) checkWithdrawal(sv *server, term uint64) {
 	if p := &sv.promised; sv.truncatedAt <= p.acked && p.ackedIn == term {
-		l.fail(durableBeforeSent, sv,
+		ck.fail(durableBeforeSent, sv,
 			"%s dropped entry %d after it had acknowledged entries up to %d in the same term %d",
 			sv.id, sv.truncatedAt, p.acked, term)
 	}
 }
 
 // checkRecovered checks that the state recovered after a crash honours the server's earlier messages.
-func (l *Ledger) checkRecovered(sv *server, found *replica.Disk) {
+func (ck *Checker) checkRecovered(sv *server, found *replica.Disk) {
 	p, hard := &sv.promised, found.Hard
 	last := found.Base.Index + uint64(len(found.Entries))
 	switch {
 	case hard.Term < p.term:
-		l.fail(durableBeforeSent, sv, "%s restarted in term %d after it had sent messages in term %d",
+		ck.fail(durableBeforeSent, sv, "%s restarted in term %d after it had sent messages in term %d",
 			sv.id, hard.Term, p.term)
 	case hard.Term == p.votedIn && hard.Vote != p.vote:
-		l.fail(durableBeforeSent, sv, "%s lost its term %d vote for %s in a restart", sv.id, hard.Term, p.vote)
+		ck.fail(durableBeforeSent, sv, "%s lost its term %d vote for %s in a restart", sv.id, hard.Term, p.vote)
 	case hard.Term != p.ackedIn || p.acked <= found.Base.Index:
 	case p.acked > last:
-		l.fail(durableBeforeSent, sv, "%s restarted with a log that ends at entry %d after it had acknowledged "+
+		ck.fail(durableBeforeSent, sv, "%s restarted with a log that ends at entry %d after it had acknowledged "+
 			"entries up to %d in the same term %d", sv.id, last, p.acked, hard.Term)
 	case found.Entries[p.acked-found.Base.Index-1].Term != p.ackedEntryTerm:
-		l.fail(durableBeforeSent, sv, "%s lost entry %d of term %d in a restart after acknowledging it in term %d",
+		ck.fail(durableBeforeSent, sv, "%s lost entry %d of term %d in a restart after acknowledging it in term %d",
 			sv.id, p.acked, p.ackedEntryTerm, hard.Term)
 	}
 }

@@ -39,7 +39,7 @@ type ballot struct {
 }
 
 // checkVotes checks that a new leader has the votes of a majority.
-func (l *Ledger) checkVotes(sv *server, term uint64) {
+func (ck *Checker) checkVotes(sv *server, term uint64) {
 	var votes, voters int
 	for _, s := range sv.log.latestConfig().configuration.Servers {
 		if s.Learner {
@@ -50,14 +50,14 @@ func (l *Ledger) checkVotes(sv *server, term uint64) {
 		if s.ID == sv.id {
 			voted = sv.disk.DurableHard() == raft.HardState{Term: term, Vote: sv.id}
 		} else {
-			voted = slices.Contains(l.ballots, ballot{term, s.ID, sv.id})
+			voted = slices.Contains(ck.ballots, ballot{term, s.ID, sv.id})
 		}
 		if voted {
 			votes++
 		}
 	}
 	if votes <= voters/2 {
-		l.fail(majorityElection, sv, "%s became leader of term %d with the votes of only %d of %d voters",
+		ck.fail(majorityElection, sv, "%s became leader of term %d with the votes of only %d of %d voters",
 			sv.id, term, votes, voters)
 	}
 }
@@ -72,25 +72,25 @@ type leadership struct {
 
 // recordLeader records that a server leads or led a term. "last" and lastTerm are the index and term of the
 // server's last log entry when it was elected.
-func (l *Ledger) recordLeader(sv *server, term, last, lastTerm uint64) {
+func (ck *Checker) recordLeader(sv *server, term, last, lastTerm uint64) {
 	sv.ledTerm = term
-	i, known := slices.BinarySearchFunc(l.leaders, term, func(o leadership, term uint64) int {
+	i, known := slices.BinarySearchFunc(ck.leaders, term, func(o leadership, term uint64) int {
 		return cmp.Compare(o.term, term)
 	})
 	if known {
-		if other := l.leaders[i].id; other != sv.id {
-			l.fail(electionSafety, sv, "%s and %s both led term %d", other, sv.id, term)
+		if other := ck.leaders[i].id; other != sv.id {
+			ck.fail(electionSafety, sv, "%s and %s both led term %d", other, sv.id, term)
 		}
 		return
 	}
 	elected := leadership{term, sv.id, last, lastTerm}
-	l.leaders = slices.Insert(l.leaders, i, elected)
+	ck.leaders = slices.Insert(ck.leaders, i, elected)
 	// Check the new leader only against entries committed in lower terms. A leader can be elected late, if
 	// its votes were delayed. By then a leader of a higher term may have committed more entries, and the late
 	// leader need not hold those.
-	for i := len(l.termCommits) - 1; i >= 0; i-- {
-		if l.termCommits[i].term < term {
-			l.checkCompleteness(sv, elected, l.termCommits[i].index, l.termCommits[i].term)
+	for i := len(ck.termCommits) - 1; i >= 0; i-- {
+		if ck.termCommits[i].term < term {
+			ck.checkCompleteness(sv, elected, ck.termCommits[i].index, ck.termCommits[i].term)
 			return
 		}
 	}
@@ -100,34 +100,34 @@ func (l *Ledger) recordLeader(sv *server, term, last, lastTerm uint64) {
 type termCommit struct{ term, index uint64 }
 
 // recordTermCommit records the commit index that the leader of a term has reached.
-func (l *Ledger) recordTermCommit(term, index uint64) {
-	if n := len(l.termCommits); n > 0 && l.termCommits[n-1].term == term {
-		l.termCommits[n-1].index = index
+func (ck *Checker) recordTermCommit(term, index uint64) {
+	if n := len(ck.termCommits); n > 0 && ck.termCommits[n-1].term == term {
+		ck.termCommits[n-1].index = index
 		return
 	}
-	l.termCommits = append(l.termCommits, termCommit{term, index})
+	ck.termCommits = append(ck.termCommits, termCommit{term, index})
 }
 
 // checkCompleteness checks leader completeness (I3) for one leader and one committed entry. The leader o must
 // have held the entry with this index and term when it was elected. The caller must ensure that the entry was
 // committed in a term before o.term.
-func (l *Ledger) checkCompleteness(sv *server, o leadership, index, term uint64) {
-	held, long := l.seen.termInLog(index, o.last, o.lastTerm)
+func (ck *Checker) checkCompleteness(sv *server, o leadership, index, term uint64) {
+	held, long := ck.seen.termInLog(index, o.last, o.lastTerm)
 	switch {
 	case !long:
-		l.fail(leaderCompleteness, sv,
+		ck.fail(leaderCompleteness, sv,
 			"%s became leader of term %d without entry %d of term %d, which is committed: its log ended at entry %d",
 			o.id, o.term, index, term, o.last)
 	case held != term:
-		l.fail(leaderCompleteness, sv, "%s became leader of term %d without entry %d of term %d, which is committed: "+
+		ck.fail(leaderCompleteness, sv, "%s became leader of term %d without entry %d of term %d, which is committed: "+
 			"its log had an entry of term %d there", o.id, o.term, index, term, held)
 	}
 }
 
 // checkEarlierElections checks leader completeness (I3) for a newly committed entry. Leaders of higher terms
 // may have been elected before this commit happened. Each of them must have held the entry at its election.
-func (l *Ledger) checkEarlierElections(sv *server, index, term uint64) {
-	for i := len(l.leaders) - 1; i >= 0 && l.leaders[i].term > term; i-- {
-		l.checkCompleteness(sv, l.leaders[i], index, term)
+func (ck *Checker) checkEarlierElections(sv *server, index, term uint64) {
+	for i := len(ck.leaders) - 1; i >= 0 && ck.leaders[i].term > term; i-- {
+		ck.checkCompleteness(sv, ck.leaders[i], index, term)
 	}
 }

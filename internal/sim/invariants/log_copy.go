@@ -2,7 +2,7 @@ package invariants
 
 import "senkei/node/raft"
 
-// A logCopy is the ledger's copy of one server's log. It holds the entries that the server has handed to its
+// A logCopy is the Checker's copy of one server's log. It holds the entries that the server has handed to its
 // disk, followed by the entries that the server has only in memory.
 //
 // A snapshot or a compaction removes entries from the start of the log. The last entry removed is called the

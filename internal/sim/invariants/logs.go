@@ -10,9 +10,9 @@ import (
 	"senkei/node/replica"
 )
 
-// This file tracks each server's log. It applies the server's writes to the ledger's copy of that log (see
+// This file tracks each server's log. It applies the server's writes to the Checker's copy of that log (see
 // log_copy.go). It also compares each entry with the entries that other logs have held, which are kept in
-// Ledger.seen.
+// Checker.seen.
 
 // I2, log matching: if two logs hold an entry with the same index and term, the logs are identical up to that
 // entry (paper §5.3 and Figure 3). Within a log, terms never decrease.
@@ -32,10 +32,10 @@ var writeSchedule = rulebook.ByID("D45")
 
 // checkAppendOnly checks that a leader dropped no entries from its own log in this step. The last two arguments
 // describe the server before the step: its latest term as leader, and its last log index.
-func (l *Ledger) checkAppendOnly(sv *server, s *replica.Status, leaderTerm, lastIndex uint64) {
+func (ck *Checker) checkAppendOnly(sv *server, s *replica.Status, leaderTerm, lastIndex uint64) {
 	stayedLeader := sv.role == raft.Leader && s.Role == raft.Leader && s.Term == leaderTerm
 	if stayedLeader && sv.truncatedAt <= lastIndex {
-		l.warn(appendOnly, sv, "%s, the leader of term %d, dropped entry %d of its log",
+		ck.warn(appendOnly, sv, "%s, the leader of term %d, dropped entry %d of its log",
 			sv.id, leaderTerm, sv.truncatedAt)
 	}
 }
@@ -107,23 +107,23 @@ func hashEntry(e *raft.Entry) uint64 {
 	return sum ^ d.Sum64()
 }
 
-// checkPersist checks a server's disk write, and applies the write to the ledger's copy of the server's log.
-func (l *Ledger) checkPersist(sv *server, p *replica.Persist) {
-	l.checkVote(sv, p)
+// checkPersist checks a server's disk write, and applies the write to the Checker's copy of the server's log.
+func (ck *Checker) checkPersist(sv *server, p *replica.Persist) {
+	ck.checkVote(sv, p)
 	if p.Install != nil {
-		l.checkInstall(sv, p.Install)
+		ck.checkInstall(sv, p.Install)
 	}
 	if len(p.Entries) == 0 {
 		return
 	}
 	first := p.Entries[0].Index
 	if first <= sv.log.base || first > sv.writtenIndex+1 {
-		l.fail(logMatching, sv, "%s wrote entry %d to a log that holds entries %d to %d",
+		ck.fail(logMatching, sv, "%s wrote entry %d to a log that holds entries %d to %d",
 			sv.id, first, sv.log.base+1, sv.writtenIndex)
 	}
 	tail := slices.Clone(sv.log.truncate(first)) // usually empty
 	for i := range p.Entries {
-		l.checkAppend(sv, &p.Entries[i], true)
+		ck.checkAppend(sv, &p.Entries[i], true)
 	}
 	for i, e := range tail {
 		index := first + uint64(i)
@@ -143,7 +143,7 @@ func (l *Ledger) checkPersist(sv *server, p *replica.Persist) {
 //
 // Raft lets a server delay writing an entry, as long as the server does not acknowledge the entry or count it
 // towards a majority. The rules durableBeforeSent and majorityCommit check those two conditions.
-func (l *Ledger) copyUnwrittenEntries(sv *server, log []raft.Entry) {
+func (ck *Checker) copyUnwrittenEntries(sv *server, log []raft.Entry) {
 	// Find the last index at which the log and our copy have the same term. By log matching, they agree on
 	// all entries up to there.
 	agreed := len(log)
@@ -159,9 +159,9 @@ func (l *Ledger) copyUnwrittenEntries(sv *server, log []raft.Entry) {
 	}
 	sv.drop(unwritten[0].Index)
 	for i := range unwritten {
-		l.checkAppend(sv, &unwritten[i], true)
+		ck.checkAppend(sv, &unwritten[i], true)
 	}
-	l.recordDesignDifference(writeSchedule, sv, "%s appended entry %d, but did not hand it to its disk in the same step",
+	ck.recordDesignDifference(writeSchedule, sv, "%s appended entry %d, but did not hand it to its disk in the same step",
 		sv.id, unwritten[0].Index)
 }
 
@@ -173,43 +173,43 @@ func (sv *server) drop(index uint64) {
 	}
 }
 
-// checkAppend checks log matching for e, and appends e to the ledger's copy of the server's log.
+// checkAppend checks log matching for e, and appends e to the Checker's copy of the server's log.
 //
 // mayBeNew says whether e is allowed to be an entry that no log has held before. Pass false for an entry found on
-// disk at startup. The ledger sees every write, so an unknown entry on a disk is a violation.
-func (l *Ledger) checkAppend(sv *server, e *raft.Entry, mayBeNew bool) {
+// disk at startup. The Checker sees every write, so an unknown entry on a disk is a violation.
+func (ck *Checker) checkAppend(sv *server, e *raft.Entry, mayBeNew bool) {
 	last, prev, sum := sv.log.last(), sv.log.lastTerm(), hashEntry(e)
-	k := l.seen.find(e.Index, e.Term)
+	k := ck.seen.find(e.Index, e.Term)
 	switch {
 	case e.Index != last+1:
-		l.fail(logMatching, sv, "%s wrote entry %d right after entry %d", sv.id, e.Index, last)
+		ck.fail(logMatching, sv, "%s wrote entry %d right after entry %d", sv.id, e.Index, last)
 	case e.Term < prev:
-		l.fail(logMatching, sv, "%s wrote entry %d of term %d after an entry of the later term %d",
+		ck.fail(logMatching, sv, "%s wrote entry %d of term %d after an entry of the later term %d",
 			sv.id, e.Index, e.Term, prev)
 	case k == nil && !mayBeNew:
-		l.fail(logMatching, sv, "%s found entry %d of term %d on its disk, but no server ever wrote it",
+		ck.fail(logMatching, sv, "%s found entry %d of term %d on its disk, but no server ever wrote it",
 			sv.id, e.Index, e.Term)
 	case k == nil:
-		l.seen.add(e, prev, sum)
-		l.checkNewEntry(sv, e, prev)
+		ck.seen.add(e, prev, sum)
+		ck.checkNewEntry(sv, e, prev)
 	case k.hash != sum:
-		l.fail(logMatching, sv, "%s has a different entry %d of term %d than another server", sv.id, e.Index, e.Term)
+		ck.fail(logMatching, sv, "%s has a different entry %d of term %d than another server", sv.id, e.Index, e.Term)
 	case k.prev != prev:
-		l.fail(logMatching, sv,
+		ck.fail(logMatching, sv,
 			"%s has entry %d of term %d after an entry of term %d, but another server has it after one of term %d",
 			sv.id, e.Index, e.Term, prev, k.prev)
 	}
 	if e.Configuration != nil {
-		l.checkSingleChange(sv, e.Index, e.Configuration)
+		ck.checkSingleChange(sv, e.Index, e.Configuration)
 	}
 	sv.log.push(entry{e.Term, sum}, e.Configuration)
 }
 
 // checkNewEntry checks an entry that first appears in this server's log. The server must lead the entry's
 // term, because only leaders create entries.
-func (l *Ledger) checkNewEntry(sv *server, e *raft.Entry, prev uint64) {
+func (ck *Checker) checkNewEntry(sv *server, e *raft.Entry, prev uint64) {
 	if e.Term != sv.ledTerm {
-		l.recordLeader(sv, e.Term, e.Index-1, prev)
+		ck.recordLeader(sv, e.Term, e.Index-1, prev)
 	}
 	if e.Kind == raft.Command {
 		sv.lastProposal = e.Index
@@ -219,39 +219,39 @@ func (l *Ledger) checkNewEntry(sv *server, e *raft.Entry, prev uint64) {
 	}
 }
 
-// checkLog checks that the server's status agrees with the ledger's copy of its log. If the server has just
+// checkLog checks that the server's status agrees with the Checker's copy of its log. If the server has just
 // become leader, checkLog also checks the election.
-func (l *Ledger) checkLog(sv *server, s *replica.Status) {
+func (ck *Checker) checkLog(sv *server, s *replica.Status) {
 	if last := sv.log.last(); s.LastIndex != last {
 		if s.LastIndex > last || s.LastIndex < sv.log.base {
-			l.fail(logMatching, sv, "%s says that its log ends at entry %d, but it wrote entries %d to %d to disk",
+			ck.fail(logMatching, sv, "%s says that its log ends at entry %d, but it wrote entries %d to %d to disk",
 				sv.id, s.LastIndex, sv.log.base+1, last)
 		}
 		sv.drop(s.LastIndex + 1)
 	}
 	if s.Role == raft.Leader && s.Term != sv.ledTerm {
-		l.recordLeader(sv, s.Term, sv.log.last(), sv.log.lastTerm())
+		ck.recordLeader(sv, s.Term, sv.log.last(), sv.log.lastTerm())
 	}
 	if s.Role == raft.Leader && sv.role != raft.Leader {
-		l.checkVotes(sv, s.Term)
+		ck.checkVotes(sv, s.Term)
 	}
-	l.checkWithdrawal(sv, s.Term)
-	l.checkConfiguration(sv, s)
+	ck.checkWithdrawal(sv, s.Term)
+	ck.checkConfiguration(sv, s)
 }
 
 // recoverLog checks the log that a server found on its disk at startup, and replaces our copy of the server's
 // log with it.
-func (l *Ledger) recoverLog(sv *server, found *replica.Disk) {
+func (ck *Checker) recoverLog(sv *server, found *replica.Disk) {
 	if found.Base.Index > 0 {
-		l.checkMeta(sv, &found.Base, "found on its disk")
+		ck.checkMeta(sv, &found.Base, "found on its disk")
 	}
 	sv.log = newLogCopy(found.Base)
 	for i := range found.Entries {
 		e := &found.Entries[i]
-		if sv.incarnations == 1 && l.seen.find(e.Index, e.Term) == nil { // a log prepared before the first start
-			l.seen.add(e, sv.log.lastTerm(), hashEntry(e))
+		if sv.incarnations == 1 && ck.seen.find(e.Index, e.Term) == nil { // a log prepared before the first start
+			ck.seen.add(e, sv.log.lastTerm(), hashEntry(e))
 		}
-		l.checkAppend(sv, e, false)
+		ck.checkAppend(sv, e, false)
 	}
 	sv.configIndex, sv.writtenIndex = sv.log.latestConfig().index, sv.log.last()
 }

@@ -24,10 +24,10 @@ type configChange struct {
 }
 
 // checkSingleChange checks that an appended configuration changes at most one voter.
-func (l *Ledger) checkSingleChange(sv *server, index uint64, c *raft.Configuration) {
+func (ck *Checker) checkSingleChange(sv *server, index uint64, c *raft.Configuration) {
 	before := sv.log.latestConfig()
 	if n := countChangedVoters(before.configuration, *c); n > 1 {
-		l.fail(oneChange, sv, "%s changed %d voters at once, from (%v) at entry %d to (%v) at entry %d",
+		ck.fail(oneChange, sv, "%s changed %d voters at once, from (%v) at entry %d to (%v) at entry %d",
 			sv.id, n, before.configuration, before.index, *c, index)
 	}
 }
@@ -46,17 +46,17 @@ func countChangedVoters(a, b raft.Configuration) int {
 // checkChanges checks each configuration that the leader appended in this step. Two things must have been
 // committed first: the previous configuration, and an entry of the leader's term.
 //
-// The ledger cannot see the order of events within a step. It gives the leader the benefit of the doubt, and
+// The Checker cannot see the order of events within a step. It gives the leader the benefit of the doubt, and
 // counts anything committed in this step as committed first.
-func (l *Ledger) checkChanges(sv *server) {
+func (ck *Checker) checkChanges(sv *server) {
 	for _, c := range sv.changes {
-		switch term := l.chain.entries[sv.commit].term; {
+		switch term := ck.chain.entries[sv.commit].term; {
 		case c.before > sv.commit:
-			l.fail(oneChange, sv,
+			ck.fail(oneChange, sv,
 				"%s began a change of the members at entry %d before the one at entry %d was committed",
 				sv.id, c.index, c.before)
 		case term < c.term:
-			l.fail(oneChange, sv,
+			ck.fail(oneChange, sv,
 				"%s began a change of the members at entry %d before an entry of its term %d was committed",
 				sv.id, c.index, c.term)
 		}
@@ -64,9 +64,9 @@ func (l *Ledger) checkChanges(sv *server) {
 }
 
 // checkConfiguration checks that a server uses the latest configuration in its log.
-func (l *Ledger) checkConfiguration(sv *server, s *replica.Status) {
+func (ck *Checker) checkConfiguration(sv *server, s *replica.Status) {
 	if want := sv.log.latestConfig().index; s.ConfigurationIndex != want {
-		l.fail(oneChange, sv, "%s uses the members of entry %d, but the latest in its log are those of entry %d",
+		ck.fail(oneChange, sv, "%s uses the members of entry %d, but the latest in its log are those of entry %d",
 			sv.id, s.ConfigurationIndex, want)
 	}
 }

@@ -30,42 +30,42 @@ var boundedGrowth = rulebook.ByID("D15")
 const maxLogGrowthFactor = 16
 
 // checkCommit checks a server's commit index after a step.
-func (l *Ledger) checkCommit(sv *server, s *replica.Status) {
+func (ck *Checker) checkCommit(sv *server, s *replica.Status) {
 	switch {
 	case s.Commit < sv.commit:
-		l.fail(monotoneProgress, sv, "%s moved its commit index back from %d to %d", sv.id, sv.commit, s.Commit)
+		ck.fail(monotoneProgress, sv, "%s moved its commit index back from %d to %d", sv.id, sv.commit, s.Commit)
 	case s.Commit > sv.log.last():
-		l.fail(monotoneProgress, sv, "%s committed entry %d, but its log ends at entry %d",
+		ck.fail(monotoneProgress, sv, "%s committed entry %d, but its log ends at entry %d",
 			sv.id, s.Commit, sv.log.last())
 	case s.Commit > sv.commit:
-		if s.Commit > l.chain.last() {
-			l.checkNewCommit(sv, s)
+		if s.Commit > ck.chain.last() {
+			ck.checkNewCommit(sv, s)
 		}
-		l.advanceCommit(sv, s.Commit)
+		ck.advanceCommit(sv, s.Commit)
 	}
-	l.checkChanges(sv)
+	ck.checkChanges(sv)
 }
 
 // checkApply checks that a server applies each entry in order, and only after committing it. It also checks
 // that no command is executed twice. c is the state change that results from the entry.
-func (l *Ledger) checkApply(sv *server, c *kv.Change) {
+func (ck *Checker) checkApply(sv *server, c *kv.Change) {
 	switch {
 	case c.Applied != sv.applied+1:
-		l.fail(monotoneProgress, sv, "%s applied entry %d when entry %d was next", sv.id, c.Applied, sv.applied+1)
+		ck.fail(monotoneProgress, sv, "%s applied entry %d when entry %d was next", sv.id, c.Applied, sv.applied+1)
 	case c.Applied > sv.commit:
-		l.fail(monotoneProgress, sv, "%s applied entry %d before it was committed; its commit index was %d",
+		ck.fail(monotoneProgress, sv, "%s applied entry %d before it was committed; its commit index was %d",
 			sv.id, c.Applied, sv.commit)
 	default:
 		sv.applied = c.Applied
-		l.checkExactlyOnce(sv, c)
+		ck.checkExactlyOnce(sv, c)
 	}
 }
 
 // checkApplied checks that a server reports its applied index truthfully. For example, a status that says "applied
 // up to entry 7" requires that the last change written to the state on disk came from entry 7.
-func (l *Ledger) checkApplied(sv *server, s *replica.Status) {
+func (ck *Checker) checkApplied(sv *server, s *replica.Status) {
 	if s.Applied != sv.applied {
-		l.fail(monotoneProgress, sv,
+		ck.fail(monotoneProgress, sv,
 			"%s says that it applied entry %d, but it wrote only changes up to entry %d to disk",
 			sv.id, s.Applied, sv.applied)
 	}
@@ -74,47 +74,47 @@ func (l *Ledger) checkApplied(sv *server, s *replica.Status) {
 
 // recoverState checks the state machine that a server found on its disk at startup. It then resets the
 // ledger's record of the server's commit index and applied index, to match the recovered state.
-func (l *Ledger) recoverState(sv *server, found *replica.Disk) {
+func (ck *Checker) recoverState(sv *server, found *replica.Disk) {
 	applied := found.State.Applied
 	neverApplied := sv.incarnations > 1 && applied > sv.maxApplied
 	switch {
 	case applied < sv.log.base || applied > sv.log.last():
-		l.fail(monotoneProgress, sv,
+		ck.fail(monotoneProgress, sv,
 			"%s restarted with a state at entry %d, which does not fit its log from entry %d to %d",
 			sv.id, applied, sv.log.base, sv.log.last())
-	case applied > l.chain.last() || neverApplied:
-		l.fail(monotoneProgress, sv, "%s restarted with a state at entry %d, but had never applied more than entry %d",
+	case applied > ck.chain.last() || neverApplied:
+		ck.fail(monotoneProgress, sv, "%s restarted with a state at entry %d, but had never applied more than entry %d",
 			sv.id, applied, sv.maxApplied)
 	default:
 		sv.commit, sv.applied = sv.log.base, applied
-		l.advanceCommit(sv, applied)
+		ck.advanceCommit(sv, applied)
 		sv.maxApplied = max(sv.maxApplied, applied)
 	}
 }
 
 // checkGrowth checks a server's uncommitted bytes, log length and open requests against their bounds.
-func (l *Ledger) checkGrowth(sv *server, s *replica.Status) {
+func (ck *Checker) checkGrowth(sv *server, s *replica.Status) {
 	if sv.lastProposal > s.Commit && s.Role == raft.Leader {
 		waited := 0
 		for index := s.Commit + 1; index < sv.lastProposal; index++ {
 			if term, held := sv.log.term(index); held {
-				waited += len(l.seen.find(index, term).Data)
+				waited += len(ck.seen.find(index, term).Data)
 			}
 		}
-		if waited > l.bounds.UncommittedBytes {
-			l.recordDesignDifference(boundedGrowth, sv,
+		if waited > ck.bounds.UncommittedBytes {
+			ck.recordDesignDifference(boundedGrowth, sv,
 				"%s took entry %d while %d bytes before it were not committed; the limit is %d",
-				sv.id, sv.lastProposal, waited, l.bounds.UncommittedBytes)
+				sv.id, sv.lastProposal, waited, ck.bounds.UncommittedBytes)
 		}
 	}
 	kept := s.Applied + 1 - s.FirstIndex
 	maySpare := s.Role == raft.Leader && sv.sentSnapshot > 0
-	if !maySpare && s.Applied >= s.FirstIndex && kept > maxLogGrowthFactor*l.margin {
-		l.recordDesignDifference(boundedGrowth, sv, "%s keeps %d applied entries in its log, more than the limit of %d",
-			sv.id, kept, maxLogGrowthFactor*l.margin)
+	if !maySpare && s.Applied >= s.FirstIndex && kept > maxLogGrowthFactor*ck.margin {
+		ck.recordDesignDifference(boundedGrowth, sv, "%s keeps %d applied entries in its log, more than the limit of %d",
+			sv.id, kept, maxLogGrowthFactor*ck.margin)
 	}
-	if s.Open > l.bounds.Open {
-		l.recordDesignDifference(boundedGrowth, sv, "%s has %d open requests, more than the limit of %d",
-			sv.id, s.Open, l.bounds.Open)
+	if s.Open > ck.bounds.Open {
+		ck.recordDesignDifference(boundedGrowth, sv, "%s has %d open requests, more than the limit of %d",
+			sv.id, s.Open, ck.bounds.Open)
 	}
 }

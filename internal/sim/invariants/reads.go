@@ -43,7 +43,7 @@ func (sv *server) hasAckedAfter(term, round uint64) bool {
 }
 
 // checkConfirmed checks that a majority confirmed the leader before it answered a read.
-func (l *Ledger) checkConfirmed(sv *server, q *openRequest) {
+func (ck *Checker) checkConfirmed(sv *server, q *openRequest) {
 	byLease := q.request.Read.Consistency == replica.Lease && !q.sentTimeoutNow
 	if q.request.Read.Consistency == replica.Stale || byLease {
 		return
@@ -55,34 +55,34 @@ func (l *Ledger) checkConfirmed(sv *server, q *openRequest) {
 	// changed while the read was waiting, and we do not know which configuration the leader used for its count.
 	// So accept a majority of any configuration that it could have used, starting with those in its log.
 	for i := len(sv.log.configs) - 1; i >= 0; i-- {
-		if l.isConfirmedBy(sv, sv.log.configs[i].configuration, q) {
+		if ck.isConfirmedBy(sv, sv.log.configs[i].configuration, q) {
 			return
 		}
 	}
 	// The configuration under which the leader confirmed this read may have been compacted out of its log since.
 	// So also try the committed configurations, back to the one that was in effect when the read arrived.
-	for i := len(l.chain.configs) - 1; i >= 0; i-- {
-		if l.isConfirmedBy(sv, l.chain.configs[i].configuration, q) {
+	for i := len(ck.chain.configs) - 1; i >= 0; i-- {
+		if ck.isConfirmedBy(sv, ck.chain.configs[i].configuration, q) {
 			return
 		}
-		if l.chain.configs[i].index <= q.configIndex {
+		if ck.chain.configs[i].index <= q.configIndex {
 			break
 		}
 	}
-	l.warn(confirmedReads, sv, "%s answered a read in term %d without an answer from a majority since the read arrived",
+	ck.warn(confirmedReads, sv, "%s answered a read in term %d without an answer from a majority since the read arrived",
 		sv.id, q.ledTerm)
 }
 
 // isConfirmedBy reports whether a majority of the voters in c has acknowledged a read round that began after the read
 // arrived. The leader itself always counts as having acknowledged.
-func (l *Ledger) isConfirmedBy(sv *server, c raft.Configuration, q *openRequest) bool {
+func (ck *Checker) isConfirmedBy(sv *server, c raft.Configuration, q *openRequest) bool {
 	confirm, voters := 0, 0
 	for _, s := range c.Servers {
 		if s.Learner {
 			continue
 		}
 		voters++
-		other := l.find(s.ID)
+		other := ck.find(s.ID)
 		if other == nil {
 			continue
 		}

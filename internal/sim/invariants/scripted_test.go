@@ -16,7 +16,7 @@ import (
 // 2. Entry 2 is its no-op, and entry 3 is a put of client "c". Both are committed, but n3 lacks entry 3.
 type scriptedCluster struct {
 	t          testing.TB
-	ledger     *Ledger
+	ledger     *Checker
 	founding   raft.Configuration
 	n1, n2, n3 *scriptedServer
 }
@@ -80,7 +80,7 @@ func (s *scriptedServer) restart() {
 	s.start()
 }
 
-// step reports a step with these effects, and the server's status, to the ledger.
+// step reports a step with these effects, and the server's status, to the Checker.
 func (s *scriptedServer) step(effects ...replica.Effect) {
 	s.status.Applied, s.status.StateHash = s.store.Applied(), s.store.Hash()
 	s.stage.ledger.Stepped(s.status.ID, effects, s.status, nil)

@@ -14,18 +14,18 @@ var snapshotContent = rulebook.ByID("I11")
 
 // checkMeta checks a snapshot's metadata against the chain of committed entries. verb says what the server
 // did with the snapshot, such as "sent", for the text of a violation.
-func (l *Ledger) checkMeta(sv *server, meta *raft.SnapshotMeta, verb string) {
-	if meta.Index > l.chain.last() {
-		l.fail(snapshotContent, sv, "%s %s a snapshot of entry %d, but only entries up to %d are committed",
-			sv.id, verb, meta.Index, l.chain.last())
+func (ck *Checker) checkMeta(sv *server, meta *raft.SnapshotMeta, verb string) {
+	if meta.Index > ck.chain.last() {
+		ck.fail(snapshotContent, sv, "%s %s a snapshot of entry %d, but only entries up to %d are committed",
+			sv.id, verb, meta.Index, ck.chain.last())
 	}
-	if want := l.chain.entries[meta.Index].term; meta.Term != want {
-		l.fail(snapshotContent, sv, "%s %s a snapshot of entry %d with term %d instead of %d",
+	if want := ck.chain.entries[meta.Index].term; meta.Term != want {
+		ck.fail(snapshotContent, sv, "%s %s a snapshot of entry %d with term %d instead of %d",
 			sv.id, verb, meta.Index, meta.Term, want)
 	}
-	want := l.chain.configuration(meta.Index)
+	want := ck.chain.configuration(meta.Index)
 	if meta.ConfigurationIndex != want.index || !sameServers(meta.Configuration, want.configuration) {
-		l.fail(snapshotContent, sv,
+		ck.fail(snapshotContent, sv,
 			"%s %s a snapshot of entry %d with the members (%v) of entry %d instead of (%v) of entry %d",
 			sv.id, verb, meta.Index, meta.Configuration, meta.ConfigurationIndex, want.configuration, want.index)
 	}
@@ -33,21 +33,21 @@ func (l *Ledger) checkMeta(sv *server, meta *raft.SnapshotMeta, verb string) {
 
 // checkSentSnapshot checks the metadata of a snapshot that the server is sending. It is called for every
 // chunk, and does nothing if the previous chunk belonged to the same snapshot.
-func (l *Ledger) checkSentSnapshot(sv *server, meta *raft.SnapshotMeta) {
+func (ck *Checker) checkSentSnapshot(sv *server, meta *raft.SnapshotMeta) {
 	if meta.Index != sv.sentSnapshot {
-		l.checkMeta(sv, meta, "sent")
+		ck.checkMeta(sv, meta, "sent")
 		sv.sentSnapshot = meta.Index
 	}
 }
 
 // checkInstall checks a snapshot that replaces a server's state and log. It then makes the same change to our
 // copy of that server's log.
-func (l *Ledger) checkInstall(sv *server, in *raft.Install) {
+func (ck *Checker) checkInstall(sv *server, in *raft.Install) {
 	if in.Meta.Index <= sv.commit {
-		l.fail(monotoneProgress, sv, "%s installed a snapshot of entry %d after it had committed entry %d",
+		ck.fail(monotoneProgress, sv, "%s installed a snapshot of entry %d after it had committed entry %d",
 			sv.id, in.Meta.Index, sv.commit)
 	}
-	l.checkMeta(sv, &in.Meta, "installed")
+	ck.checkMeta(sv, &in.Meta, "installed")
 	if gone := sv.log.install(in.Meta, in.KeepLog); gone > 0 {
 		sv.truncatedAt = min(sv.truncatedAt, in.Meta.Index+1)
 	}
@@ -56,20 +56,20 @@ func (l *Ledger) checkInstall(sv *server, in *raft.Install) {
 		return
 	}
 	next := in.Meta.Index + 1
-	if k := l.seen.find(next, sv.log.entries[0].term); k.prev != in.Meta.Term {
-		l.fail(logMatching, sv,
+	if k := ck.seen.find(next, sv.log.entries[0].term); k.prev != in.Meta.Term {
+		ck.fail(logMatching, sv,
 			"%s kept entry %d of term %d, which follows an entry of term %d, after a snapshot that ends in term %d",
 			sv.id, next, k.Term, k.prev, in.Meta.Term)
 	}
 }
 
 // checkCompaction checks a log compaction, and applies it to our copy of the server's log.
-func (l *Ledger) checkCompaction(sv *server, meta *raft.SnapshotMeta) {
+func (ck *Checker) checkCompaction(sv *server, meta *raft.SnapshotMeta) {
 	if meta.Index < sv.log.base || meta.Index > sv.applied {
-		l.fail(snapshotContent, sv, "%s compacted its log up to entry %d, "+
+		ck.fail(snapshotContent, sv, "%s compacted its log up to entry %d, "+
 			"although it began after entry %d and only entries up to %d were applied",
 			sv.id, meta.Index, sv.log.base, sv.applied)
 	}
-	l.checkMeta(sv, meta, "compacted its log to")
+	ck.checkMeta(sv, meta, "compacted its log to")
 	sv.log.compact(meta)
 }

@@ -15,33 +15,33 @@ import (
 
 // describeWrongState returns a sentence without its subject, the server. It names the first key that the step's effects
 // get wrong. If there is none, the difference is known only from the state's hash.
-func (l *Ledger) describeWrongState(sv *server, effects []replica.Effect) string {
+func (ck *Checker) describeWrongState(sv *server, effects []replica.Effect) string {
 	for _, e := range effects {
 		apply, is := e.(replica.Apply)
 		if !is {
 			continue
 		}
-		if wrong := l.describeWrongItem(&apply.Change); wrong != "" {
-			return fmt.Sprintf("applied %s incorrectly: %s", l.describeEntry(apply.Change.Applied), wrong)
+		if wrong := ck.describeWrongItem(&apply.Change); wrong != "" {
+			return fmt.Sprintf("applied %s incorrectly: %s", ck.describeEntry(apply.Change.Applied), wrong)
 		}
 	}
 	return fmt.Sprintf("has a wrong state after %s: its keys, leases or client sessions differ from "+
-		"the result of the log up to entry %d", l.describeStateChange(sv), sv.applied)
+		"the result of the log up to entry %d", ck.describeStateChange(sv), sv.applied)
 }
 
 // describeWrongItem describes the first key that c leaves in another state than the oracle, or returns "".
-func (l *Ledger) describeWrongItem(c *kv.Change) string {
+func (ck *Checker) describeWrongItem(c *kv.Change) string {
 	for _, key := range slices.Sorted(maps.Keys(c.Items)) {
-		got, want := describeItem(c.Items[key]), describeItem(l.chain.item(key, c.Applied))
+		got, want := describeItem(c.Items[key]), describeItem(ck.chain.item(key, c.Applied))
 		if got != want {
 			return fmt.Sprintf("key %s is now %s, but should be %s", quote(key), got, want)
 		}
 	}
 
-	for _, due := range l.chain.store.Changes(kv.Watch{Query: kv.Query{Range: true}, After: c.Applied - 1}, c.Applied) {
+	for _, due := range ck.chain.store.Changes(kv.Watch{Query: kv.Query{Range: true}, After: c.Applied - 1}, c.Applied) {
 		if _, changed := c.Items[due.Key]; !changed {
 			return fmt.Sprintf("key %s is unchanged, but should be %s",
-				quote(due.Key), describeItem(l.chain.item(due.Key, c.Applied)))
+				quote(due.Key), describeItem(ck.chain.item(due.Key, c.Applied)))
 		}
 	}
 	return ""
@@ -73,7 +73,7 @@ func describeItem(item *kv.Item) string {
 func quote(text string) string { return fmt.Sprintf("%q", textfmt.Truncate(text, 40)) }
 
 // describeStateChange says where a server's state has come from since it was last checked, as in "it installed a snapshot".
-func (l *Ledger) describeStateChange(sv *server) string {
+func (ck *Checker) describeStateChange(sv *server) string {
 	switch {
 	case sv.hasInstalled:
 		return "it installed a snapshot"
@@ -84,14 +84,14 @@ func (l *Ledger) describeStateChange(sv *server) string {
 	case sv.firstApplied < sv.applied:
 		return fmt.Sprintf("it applied entries %d to %d", sv.firstApplied, sv.applied)
 	default:
-		return "it applied " + l.describeEntry(sv.applied)
+		return "it applied " + ck.describeEntry(sv.applied)
 	}
 }
 
 // describeEntry names a committed entry, as in `entry 4 (put of key "k")`.
-func (l *Ledger) describeEntry(index uint64) string {
-	text, committed := fmt.Sprintf("entry %d", index), l.chain.entries[index]
-	content := l.seen.find(index, committed.term)
+func (ck *Checker) describeEntry(index uint64) string {
+	text, committed := fmt.Sprintf("entry %d", index), ck.chain.entries[index]
+	content := ck.seen.find(index, committed.term)
 	if command, err := kv.Decode(content.Data); err == nil && content.Kind == raft.Command {
 		text += " (" + describeCommand(&command) + committed.remark + ")"
 	}

@@ -29,7 +29,7 @@ type world struct {
 	mail     []queuedMessage
 	now      time.Duration
 	cut      raft.ID // the isolated server
-	ledger   *Ledger
+	ledger   *Checker
 	margin   uint64
 	lease    time.Duration
 	lie      injectedBug
@@ -41,7 +41,7 @@ type world struct {
 type injectedBug struct {
 	early bool                                 // writes are reported as durable too early
 	found func(d *replica.Disk)                // alters the state recovered at a restart
-	blind func(d *replica.Disk)                // the same, unseen by the ledger
+	blind func(d *replica.Disk)                // the same, unseen by the Checker
 	mail  func(m *raft.Message) []raft.Message // alters a message, and returns extra ones
 }
 
@@ -124,8 +124,8 @@ func (w *world) found() {
 	w.addBlankServer()
 }
 
-// notifyLedger makes one call to the ledger.
-func (w *world) notifyLedger(fact func(*Ledger)) {
+// notifyLedger makes one call to the Checker.
+func (w *world) notifyLedger(fact func(*Checker)) {
 	if w.tape != nil {
 		w.tape.facts = append(w.tape.facts, fact)
 	}
@@ -165,7 +165,7 @@ func (w *world) start(n *node) {
 	if w.tape != nil {
 		d = recordedDisk{n.disk, w.tape}
 	}
-	w.notifyLedger(func(l *Ledger) { l.Started(n.id, seen, d) })
+	w.notifyLedger(func(ck *Checker) { ck.Started(n.id, seen, d) })
 }
 
 // crash stops a server. Its pending writes are lost in a power cut, and completed otherwise.
@@ -177,13 +177,13 @@ func (w *world) crash(n *node, power bool) {
 	}
 	w.counts.crashes++
 	n.replica = nil
-	w.notifyLedger(func(l *Ledger) { l.Stopped(n.id) })
+	w.notifyLedger(func(ck *Checker) { ck.Stopped(n.id) })
 }
 
 func (w *world) step(n *node, inputs ...replica.Input) {
 	effects := n.replica.Step(w.now, inputs...)
 	status := n.replica.Status()
-	w.notifyLedger(func(l *Ledger) { l.Stepped(n.id, effects, status, nil) })
+	w.notifyLedger(func(ck *Checker) { ck.Stepped(n.id, effects, status, nil) })
 	var token uint64
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -273,7 +273,7 @@ func (w *world) act() {
 func (w *world) wipe(n *node) {
 	w.crash(n, true)
 	n.wiped, n.queue = true, nil
-	w.notifyLedger(func(l *Ledger) { l.Wiped(n.id) })
+	w.notifyLedger(func(ck *Checker) { ck.Wiped(n.id) })
 	w.counts.wiped++
 	w.addBlankServer()
 }
@@ -328,7 +328,7 @@ func (w *world) administer(n *node) {
 		r.Change = &raft.Change{Kind: raft.AddServer, Server: raft.Server{ID: id}}
 	}
 	floor := w.ledger.Floor()
-	w.notifyLedger(func(l *Ledger) { l.Requested(n.id, r, floor) })
+	w.notifyLedger(func(ck *Checker) { ck.Requested(n.id, r, floor) })
 	w.step(n, r)
 }
 
@@ -349,7 +349,7 @@ func (w *world) serve(c *client, n *node) {
 	c.tries++
 	n.open[n.nextID] = c
 	r, floor := *c.request, c.floor
-	w.notifyLedger(func(l *Ledger) { l.Requested(n.id, r, floor) })
+	w.notifyLedger(func(ck *Checker) { ck.Requested(n.id, r, floor) })
 	w.step(n, r)
 }
 

@@ -9,16 +9,16 @@ import (
 )
 
 // This file checks the rules about logs: leader append-only, log matching, state machine safety and leader
-// completeness. Judge.chain holds the committed entries that all nodes must agree on.
+// completeness. Checker.chain holds the committed entries that all nodes must agree on.
 //
-// A node may compact entries without ever reporting them, which leaves a gap in the Judge's copy of its log.
-// The Judge fills the gap with placeholder entries, whose term is unknownTerm. A placeholder must never cause
+// A node may compact entries without ever reporting them, which leaves a gap in the Checker's copy of its log.
+// The Checker fills the gap with placeholder entries, whose term is unknownTerm. A placeholder must never cause
 // a violation.
 
 // entryID identifies a log entry by its index and term.
 type entryID struct{ index, term uint64 }
 
-// seenEntry is an entry that some node has reported in its log. The Judge keeps it to check log matching.
+// seenEntry is an entry that some node has reported in its log. The Checker keeps it to check log matching.
 //
 // Two entries with the same index and term must have the same data, and the entries before them must have the
 // same term. By induction, two logs that share an entry are then identical up to that entry.
@@ -38,18 +38,18 @@ type committedEntry struct {
 // unknownTerm is the term of entries that a node has compacted without reporting them.
 const unknownTerm = 0
 
-// checkLog updates the Judge's copy of n's log with the entries in s.Log, and checks them. The entries
+// checkLog updates the Checker's copy of n's log with the entries in s.Log, and checks them. The entries
 // replace everything from index s.First on.
 //
 // If appends is true, n may only add entries, and must not change existing ones. The caller sets it if n
 // has stayed leader of the same term since its previous status.
-func (j *Judge) checkLog(n *node, s *machine.Status, appends bool) {
+func (ck *Checker) checkLog(n *node, s *machine.Status, appends bool) {
 	first := int(max(s.First, 1))
 	for len(n.log) < first-1 {
 		n.log = append(n.log, machine.Entry{Term: unknownTerm})
 	}
 	if appends && n.reportsLog {
-		j.checkAppends(n, first, s.Log)
+		ck.checkAppends(n, first, s.Log)
 	}
 	n.reportsLog = true
 	n.log = slices.Clip(n.log[:first-1])
@@ -60,17 +60,17 @@ func (j *Judge) checkLog(n *node, s *machine.Status, appends bool) {
 		}
 		e.Data = bytes.Clone(e.Data)
 		n.log = append(n.log, e)
-		j.checkEntry(n, index, prev, e)
+		ck.checkEntry(n, index, prev, e)
 	}
 }
 
-func (j *Judge) checkAppends(n *node, first int, now []machine.Entry) {
+func (ck *Checker) checkAppends(n *node, first int, now []machine.Entry) {
 	for i, before := range n.log[first-1:] {
 		switch index := first + i; {
 		case i >= len(now):
-			j.fail(LeaderAppendOnly, n, "%s leads term %d and deleted entry %d of its log", n.id, n.status.Term, index)
+			ck.fail(LeaderAppendOnly, n, "%s leads term %d and deleted entry %d of its log", n.id, n.status.Term, index)
 		case now[i].Term != before.Term || !bytes.Equal(now[i].Data, before.Data):
-			j.fail(LeaderAppendOnly, n, "%s leads term %d and overwrote entry %d of its log",
+			ck.fail(LeaderAppendOnly, n, "%s leads term %d and overwrote entry %d of its log",
 				n.id, n.status.Term, index)
 		default:
 			continue
@@ -81,19 +81,19 @@ func (j *Judge) checkAppends(n *node, first int, now []machine.Entry) {
 
 // checkEntry checks log matching for one entry of a node's log, and remembers the entry. The prev argument is the term
 // of the preceding entry, or unknownTerm.
-func (j *Judge) checkEntry(n *node, index, prev uint64, e machine.Entry) {
+func (ck *Checker) checkEntry(n *node, index, prev uint64, e machine.Entry) {
 	if e.Term < prev {
-		j.fail(LogMatching, n, "%s has entry %d of term %d after one of the later term %d", n.id, index, e.Term, prev)
+		ck.fail(LogMatching, n, "%s has entry %d of term %d after one of the later term %d", n.id, index, e.Term, prev)
 		return
 	}
 	at := entryID{index, e.Term}
-	for _, k := range j.seen[at] {
+	for _, k := range ck.seen[at] {
 		switch {
 		case !bytes.Equal(k.data, e.Data):
-			j.fail(LogMatching, n, "%s has %q as entry %d of term %d, and %s had %q there",
+			ck.fail(LogMatching, n, "%s has %q as entry %d of term %d, and %s had %q there",
 				n.id, e.Data, index, e.Term, k.node, k.data)
 		case prev != unknownTerm && k.prev != unknownTerm && k.prev != prev:
-			j.fail(LogMatching, n,
+			ck.fail(LogMatching, n,
 				"%s has entry %d of term %d after one of term %d, and %s had it after one of term %d",
 				n.id, index, e.Term, prev, k.node, k.prev)
 		case prev != unknownTerm && k.prev == unknownTerm:
@@ -101,66 +101,66 @@ func (j *Judge) checkEntry(n *node, index, prev uint64, e machine.Entry) {
 		}
 		return
 	}
-	j.seen[at] = append(j.seen[at], seenEntry{e.Data, prev, n.id})
+	ck.seen[at] = append(ck.seen[at], seenEntry{e.Data, prev, n.id})
 }
 
-// checkCommit compares n's committed entries with j.chain, the entries committed so far by any node. If n has
-// committed more, checkCommit extends j.chain.
+// checkCommit compares n's committed entries with ck.chain, the entries committed so far by any node. If n has
+// committed more, checkCommit extends ck.chain.
 //
 // It starts after the index checked. Earlier calls have compared the entries up to there.
-func (j *Judge) checkCommit(n *node, checked uint64) {
+func (ck *Checker) checkCommit(n *node, checked uint64) {
 	commit := n.status.Commit
 	if !n.reportsLog {
 		return
 	}
 	if commit > uint64(len(n.log)) {
-		j.fail(StateMachineSafety, n, "%s committed entry %d, but its log ends at entry %d", n.id, commit, len(n.log))
+		ck.fail(StateMachineSafety, n, "%s committed entry %d, but its log ends at entry %d", n.id, commit, len(n.log))
 		return
 	}
-	for i := min(int(checked), len(j.chain)); i < int(commit); i++ {
+	for i := min(int(checked), len(ck.chain)); i < int(commit); i++ {
 		e := n.log[i]
-		if i >= len(j.chain) {
-			j.chain = append(j.chain, committedEntry{e, n.id, n.status.Term})
-			j.checkLeaders(i)
+		if i >= len(ck.chain) {
+			ck.chain = append(ck.chain, committedEntry{e, n.id, n.status.Term})
+			ck.checkLeaders(i)
 			continue
 		}
-		c := &j.chain[i]
+		c := &ck.chain[i]
 		switch {
 		case e.Term == unknownTerm:
 		case c.Term == unknownTerm:
 			*c = committedEntry{e, n.id, n.status.Term}
-			j.checkLeaders(i) // no leader was checked against the placeholder
+			ck.checkLeaders(i) // no leader was checked against the placeholder
 		case c.Term != e.Term || !bytes.Equal(c.Data, e.Data):
-			j.fail(StateMachineSafety, n,
+			ck.fail(StateMachineSafety, n,
 				"%s committed entry %d of term %d (%#q), but %s committed the one of term %d (%#q) there",
 				n.id, i+1, e.Term, e.Data, c.node, c.Term, c.Data)
 			return
 		case n.status.Term < c.commitTerm:
 			c.commitTerm = n.status.Term
-			j.checkLeaders(i)
+			ck.checkLeaders(i)
 		}
 	}
 }
 
-func (j *Judge) checkLeaders(committed int) {
-	for _, l := range j.leaders {
-		j.checkCompleteness(l, committed)
+func (ck *Checker) checkLeaders(committed int) {
+	for _, l := range ck.leaders {
+		ck.checkCompleteness(l, committed)
 	}
 }
 
-// checkCompleteness checks that the given leader held the committed entry j.chain[i] at the time of its election.
-func (j *Judge) checkCompleteness(l leader, i int) {
-	c := j.chain[i]
+// checkCompleteness checks that the given leader held the committed entry ck.chain[i] at the time of its election.
+func (ck *Checker) checkCompleteness(l leader, i int) {
+	c := ck.chain[i]
 	if l.log == nil || c.Term == unknownTerm || l.term <= c.commitTerm {
 		return
 	}
 	switch {
 	case i >= len(l.log):
-		j.fail(LeaderCompleteness, l.node,
+		ck.fail(LeaderCompleteness, l.node,
 			"%s became leader of term %d with a log of %s, but %s had committed entry %d in term %d",
 			l.node.id, l.term, textfmt.Count(len(l.log), "entry"), c.node, i+1, c.commitTerm)
 	case l.log[i] != unknownTerm && l.log[i] != c.Term:
-		j.fail(LeaderCompleteness, l.node, "%s became leader of term %d with an entry %d of term %d, "+
+		ck.fail(LeaderCompleteness, l.node, "%s became leader of term %d with an entry %d of term %d, "+
 			"but %s had committed the one of term %d there in term %d",
 			l.node.id, l.term, i+1, l.log[i], c.node, c.Term, c.commitTerm)
 	}

@@ -8,7 +8,7 @@ import (
 
 // checkMembers checks that the leader n adds or removes only one member at a time (see OneChange). It
 // compares the members in n's current status with those in its previous status, which are passed as "before".
-func (j *Judge) checkMembers(n *node, before []string) {
+func (ck *Checker) checkMembers(n *node, before []string) {
 	now, commit, last := n.status.Members, n.status.Commit, uint64(len(n.log))
 	differ := 0
 	for _, id := range slices.Concat(before, now) {
@@ -23,12 +23,12 @@ func (j *Judge) checkMembers(n *node, before []string) {
 		n.id, n.status.Term, strings.Join(before, ", "), strings.Join(now, ", "))
 	switch {
 	case differ > 1:
-		j.fail(OneChange, n, "%s in one step", did)
+		ck.fail(OneChange, n, "%s in one step", did)
 	case !n.reportsLog || commit > last:
 	case commit < n.lastChangeIndex:
-		j.fail(OneChange, n, "%s when entry %d, with the change before, was not committed", did, n.lastChangeIndex)
+		ck.fail(OneChange, n, "%s when entry %d, with the change before, was not committed", did, n.lastChangeIndex)
 	case commit == 0 || n.log[commit-1].Term != n.status.Term:
-		j.fail(OneChange, n, "%s when it had committed no entry of that term", did)
+		ck.fail(OneChange, n, "%s when it had committed no entry of that term", did)
 	}
 	n.lastChangeIndex = last
 }

@@ -3,8 +3,8 @@
 // Consensus Algorithm", 2014, extended version, Figures 2 and 3. A rule is skipped if the nodes do not report the
 // fields that it needs.
 //
-// Create one Judge per run. Call Judge.Started when a node starts, Judge.Told with each status, and
-// Judge.Sent with each message. Judge.Broken returns the first violation.
+// Create one Checker per run. Call Checker.Started when a node starts, Checker.ObserveStatus with each status, and
+// Checker.Sent with each message. Checker.Broken returns the first violation.
 package rules
 
 import (
@@ -18,7 +18,7 @@ import (
 // property in a sentence.
 type Rule struct{ Name, Must string }
 
-// The rules that a Judge checks. Each also has a row, under the same name, in the table of package rulebook.
+// The rules that a Checker checks. Each also has a row, under the same name, in the table of package rulebook.
 var (
 	DurableBeforeSent = Rule{
 		"durable before sent", "a node has its term and its vote on disk before a message tells them (Figure 2)",
@@ -60,8 +60,8 @@ type Broken struct {
 // String describes the violation and states the rule.
 func (b Broken) String() string { return fmt.Sprintf("%s. The rule: %s", b.Came, b.Must) }
 
-// A Judge accumulates the reports of all nodes in a run, and checks each new report.
-type Judge struct {
+// A Checker accumulates the reports of all nodes in a run, and checks each new report.
+type Checker struct {
 	nodes   map[string]*node
 	order   []*node                 // the nodes, in order of first appearance
 	seen    map[entryID][]seenEntry // entries of all logs
@@ -73,12 +73,12 @@ type Judge struct {
 	reportsVotesPromptly bool
 }
 
-// node is the Judge's record of what one node has reported. The record outlives restarts of the node.
+// node is the Checker's record of what one node has reported. The record outlives restarts of the node.
 type node struct {
 	id            string
 	sentVotes     map[uint64]string // votes seen in its messages, by term
 	reportedVotes map[uint64]string // votes seen in its status, by term
-	// These fields cache what Judge.Sent has found on the node's disk:
+	// These fields cache what Checker.Sent has found on the node's disk:
 	//   - durable is the highest term that is known to be on the disk.
 	//   - durableVote[t] is true if the node's vote in term t is known to have reached the disk.
 	durable     uint64
@@ -99,39 +99,39 @@ type leader struct {
 	log  []uint64 // the terms of its entries when first seen as leader; nil if it reports no log
 }
 
-// New returns a Judge for a new run.
-func New() *Judge { return &Judge{nodes: map[string]*node{}, seen: map[entryID][]seenEntry{}} }
+// New returns a Checker for a new run.
+func New() *Checker { return &Checker{nodes: map[string]*node{}, seen: map[entryID][]seenEntry{}} }
 
-// Broken returns the first violation, or nil. Once the Judge has found a violation, it stops checking.
-func (j *Judge) Broken() *Broken { return j.broken }
+// Broken returns the first violation, or nil. Once the Checker has found a violation, it stops checking.
+func (ck *Checker) Broken() *Broken { return ck.broken }
 
 // Log returns the log that a node has reported since it last started.
-func (j *Judge) Log(id string) []machine.Entry { return j.node(id).log }
+func (ck *Checker) Log(id string) []machine.Entry { return ck.node(id).log }
 
-func (j *Judge) node(id string) *node {
-	n := j.nodes[id]
+func (ck *Checker) node(id string) *node {
+	n := ck.nodes[id]
 	if n == nil {
 		n = &node{
 			id: id, reportedVotes: map[uint64]string{}, sentVotes: map[uint64]string{}, durableVote: map[uint64]bool{},
 		}
-		j.nodes[id] = n
-		j.order = append(j.order, n)
+		ck.nodes[id] = n
+		ck.order = append(ck.order, n)
 	}
 	return n
 }
 
 // Started records that a node has started or restarted.
-func (j *Judge) Started(id string) {
-	n := j.node(id)
+func (ck *Checker) Started(id string) {
+	n := ck.node(id)
 	n.status = machine.Status{}
 	n.log = nil
 	n.reportsLog = false
 	n.lastChangeIndex = 0
 }
 
-func (j *Judge) fail(r Rule, n *node, format string, args ...any) {
-	if j.broken == nil {
-		j.broken = &Broken{Rule: r, Node: n.id, Came: fmt.Sprintf(format, args...)}
+func (ck *Checker) fail(r Rule, n *node, format string, args ...any) {
+	if ck.broken == nil {
+		ck.broken = &Broken{Rule: r, Node: n.id, Came: fmt.Sprintf(format, args...)}
 	}
 }
 
@@ -140,14 +140,14 @@ func (j *Judge) fail(r Rule, n *node, format string, args ...any) {
 //
 // To learn what is durable, Sent calls the callback recovered. It must return the status that the node
 // would report if it restarted now, or nil if the node would report none.
-func (j *Judge) Sent(id string, m machine.Send, recovered func() *machine.Status) {
-	n := j.node(id)
-	if j.broken != nil || m.Term == 0 {
+func (ck *Checker) Sent(id string, m machine.Send, recovered func() *machine.Status) {
+	n := ck.node(id)
+	if ck.broken != nil || m.Term == 0 {
 		return
 	}
 	if m.Vote != "" {
 		if before := n.sentVotes[m.Term]; before != "" && before != m.Vote {
-			j.fail(OneVote, n, "%s voted for %s in term %d, and before for %s", id, m.Vote, m.Term, before)
+			ck.fail(OneVote, n, "%s voted for %s in term %d, and before for %s", id, m.Vote, m.Term, before)
 			return
 		}
 		n.sentVotes[m.Term] = m.Vote
@@ -160,10 +160,10 @@ func (j *Judge) Sent(id string, m machine.Send, recovered func() *machine.Status
 	switch {
 	case found == nil:
 	case found.Term < m.Term:
-		j.fail(DurableBeforeSent, n, "%s sent a message of term %d to %s, but a restart would find term %d on its disk",
+		ck.fail(DurableBeforeSent, n, "%s sent a message of term %d to %s, but a restart would find term %d on its disk",
 			id, m.Term, m.To, found.Term)
 	case m.Vote != "" && found.Term == m.Term && found.Vote != m.Vote:
-		j.fail(DurableBeforeSent, n, "%s sent its vote for %s in term %d, but a restart would find %s on its disk",
+		ck.fail(DurableBeforeSent, n, "%s sent its vote for %s in term %d, but a restart would find %s on its disk",
 			id, m.Vote, m.Term, describeVote(found.Vote))
 	default:
 		n.durable = max(n.durable, m.Term)
@@ -178,20 +178,20 @@ func describeVote(candidate string) string {
 	return "a vote for " + candidate
 }
 
-// Told records and checks a status that the node with the given ID has reported.
-func (j *Judge) Told(id string, s *machine.Status) {
-	n := j.node(id)
-	if j.broken != nil {
+// ObserveStatus records and checks a status that the node with the given ID has reported.
+func (ck *Checker) ObserveStatus(id string, s *machine.Status) {
+	n := ck.node(id)
+	if ck.broken != nil {
 		return
 	}
 	before := n.status
 	n.status = *s
 	n.status.Log, n.status.Members = nil, slices.Clone(s.Members)
 	if s.Term < before.Term {
-		j.fail(TermsGrow, n, "%s went from term %d back to term %d", id, before.Term, s.Term)
+		ck.fail(TermsGrow, n, "%s went from term %d back to term %d", id, before.Term, s.Term)
 	}
 	if s.Term == before.Term && before.Vote != "" && s.Vote != before.Vote {
-		j.fail(OneVote, n, "%s had voted for %s in term %d, and then reported %s",
+		ck.fail(OneVote, n, "%s had voted for %s in term %d, and then reported %s",
 			id, before.Vote, s.Term, describeVote(s.Vote))
 	}
 	if s.Vote != "" {
@@ -200,37 +200,37 @@ func (j *Judge) Told(id string, s *machine.Status) {
 		// as soon as they grant it, so look for evidence that they do. A node that reports a vote for another
 		// node, before it knows who won, is such evidence.
 		if s.Vote != id && s.Leader == "" {
-			j.reportsVotesPromptly = true
+			ck.reportsVotesPromptly = true
 		}
 	}
 	leads, checked := s.Leader == id, before.Commit // checked counts the entries that need no new check
 	if s.Log != nil {
 		checked = min(checked, max(s.First, 1)-1)
-		j.checkLog(n, s, leads && before.Leader == id && before.Term == s.Term)
+		ck.checkLog(n, s, leads && before.Leader == id && before.Term == s.Term)
 	}
 	if leads {
-		j.checkLeader(n, s.Term)
+		ck.checkLeader(n, s.Term)
 		if before.Leader != id || before.Term != s.Term {
 			n.lastChangeIndex = 0
 		} else if before.Members != nil && s.Members != nil {
-			j.checkMembers(n, before.Members)
+			ck.checkMembers(n, before.Members)
 		}
 	}
-	j.checkCommit(n, checked)
+	ck.checkCommit(n, checked)
 }
 
 // checkLeader checks a node that claims to lead the term.
-func (j *Judge) checkLeader(n *node, term uint64) {
-	for _, l := range j.leaders {
+func (ck *Checker) checkLeader(n *node, term uint64) {
+	for _, l := range ck.leaders {
 		if l.term != term {
 			continue
 		}
 		if l.node != n {
-			j.fail(ElectionSafety, n, "%s leads term %d, which %s led before", n.id, term, l.node.id)
+			ck.fail(ElectionSafety, n, "%s leads term %d, which %s led before", n.id, term, l.node.id)
 		}
 		return
 	}
-	j.checkMajority(n, term)
+	ck.checkMajority(n, term)
 	l := leader{node: n, term: term}
 	if n.reportsLog {
 		l.log = make([]uint64, len(n.log))
@@ -238,9 +238,9 @@ func (j *Judge) checkLeader(n *node, term uint64) {
 			l.log[i] = e.Term
 		}
 	}
-	j.leaders = append(j.leaders, l)
-	for i := range j.chain {
-		j.checkCompleteness(l, i)
+	ck.leaders = append(ck.leaders, l)
+	for i := range ck.chain {
+		ck.checkCompleteness(l, i)
 	}
 }
 
@@ -248,19 +248,19 @@ func (j *Judge) checkLeader(n *node, term uint64) {
 //
 // Some node implementations report their votes late or not at all, which would make a rightful leader fail this
 // check. So the check applies only after we have seen a node report a vote promptly.
-func (j *Judge) checkMajority(n *node, term uint64) {
+func (ck *Checker) checkMajority(n *node, term uint64) {
 	members := len(n.status.Members)
 	if members == 0 {
-		members = len(j.nodes)
+		members = len(ck.nodes)
 	}
 	votes := 1 // the leader's vote for itself
-	for _, voter := range j.order {
+	for _, voter := range ck.order {
 		if voter != n && voter.reportedVotes[term] == n.id {
 			votes++
 		}
 	}
-	if j.reportsVotesPromptly && 2*votes <= members {
-		j.fail(ElectedByMajority, n,
+	if ck.reportsVotesPromptly && 2*votes <= members {
+		ck.fail(ElectedByMajority, n,
 			"%s leads term %d, but only %d of %d nodes have reported a vote for it in that term",
 			n.id, term, votes, members)
 	}

@@ -17,7 +17,7 @@ import (
 func TestTheLastCutIsInTheHistory(t *testing.T) {
 	p := planOf(t, 1, "calm")
 	o := Run(p, register, Options{})
-	i := slices.IndexFunc(o.History.Faults, func(s history.Span) bool { return s.Kind == history.CutOffForGood })
+	i := slices.IndexFunc(o.History.Faults, func(s history.FaultInterval) bool { return s.Kind == history.CutOffForGood })
 	require.GreaterOrEqual(t, i, 0)
 	require.Equal(t, history.Never, o.History.Faults[i].To)
 	require.Empty(t, o.Counts.Faults, "the plan has none")
@@ -33,7 +33,7 @@ func TestARemovalThatIsStillUnderWayIsInTheHistoryButNotCounted(t *testing.T) {
 		p.Faults, p.Safety = Faults{{At: begin, For: time.Minute, Fault: remove}}, begin+lasts
 		o := Run(p, register, Options{})
 
-		removal := o.History.Faults[slices.IndexFunc(o.History.Faults, func(s history.Span) bool { return s.ID == 1 })]
+		removal := o.History.Faults[slices.IndexFunc(o.History.Faults, func(s history.FaultInterval) bool { return s.ID == 1 })]
 		require.Equal(t, history.Value(`["n2"]`), removal.Targets)
 		require.Equal(t, [2]time.Duration{begin, p.Safety}, [2]time.Duration{removal.Start, removal.End})
 		require.Equal(t, isConfirmed, removal.Certain().Start < removal.End)

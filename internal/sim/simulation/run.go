@@ -371,9 +371,9 @@ func (r *runner) check(h history.History) checker.Verdict {
 }
 
 // countUntriggered returns [Counts.Untriggered]. The ID of a fault is the number of its step.
-func countUntriggered(steps Faults, applied []history.Span) (count int) {
+func countUntriggered(steps Faults, applied []history.FaultInterval) (count int) {
 	for i, step := range steps {
-		tookEffect := slices.ContainsFunc(applied, func(s history.Span) bool { return s.ID == i+1 })
+		tookEffect := slices.ContainsFunc(applied, func(s history.FaultInterval) bool { return s.ID == i+1 })
 		if len(step.After) > 0 && !tookEffect {
 			count++
 		}

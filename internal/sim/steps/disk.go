@@ -60,14 +60,14 @@ func newDiskModel(found *replica.Disk) diskModel {
 }
 
 // checkWrites checks the server's writes, and its stable and applied indexes.
-func (j *Judge) checkWrites() {
-	d, a := &j.disk, j.after
-	stable := j.recordPersisted()
+func (ck *Checker) checkWrites() {
+	d, a := &ck.disk, ck.after
+	stable := ck.recordPersisted()
 	d.rewritten = false
-	for _, e := range j.effects {
+	for _, e := range ck.effects {
 		switch e := e.(type) {
 		case replica.Persist:
-			stable = j.recordWrite(&e, stable)
+			stable = ck.recordWrite(&e, stable)
 		case replica.Compact:
 			a.base = e.Meta
 		}
@@ -75,22 +75,22 @@ func (j *Judge) checkWrites() {
 
 	// A server may spread a large backlog over several steps, if each of them makes progress.
 	applicable := min(a.Commit, a.Stable)
-	isCatchingUp := a.HasBacklog && j.before.Applied < a.Applied && a.Applied < applicable
+	isCatchingUp := a.HasBacklog && ck.before.Applied < a.Applied && a.Applied < applicable
 	switch {
 	case a.FirstIndex != a.base.Index+1:
-		j.fail(ruleSizeLimits, "keeps its log from entry %d on, but its disk from entry %d on",
+		ck.fail(ruleSizeLimits, "keeps its log from entry %d on, but its disk from entry %d on",
 			a.FirstIndex, a.base.Index+1)
 	case a.Term != d.hard.Term || a.Vote != d.hard.Vote:
-		j.fail(ruleWriteSchedule, "is %s, but last wrote term %d and the vote %q",
+		ck.fail(ruleWriteSchedule, "is %s, but last wrote term %d and the vote %q",
 			a.electionState(), d.hard.Term, d.hard.Vote)
-	case a.Stable != stable && !(j.batched && d.rewritten):
-		j.fail(ruleWriteSchedule, "believes its log is durable up to entry %d, but its disk confirmed entry %d",
+	case a.Stable != stable && !(ck.batched && d.rewritten):
+		ck.fail(ruleWriteSchedule, "believes its log is durable up to entry %d, but its disk confirmed entry %d",
 			a.Stable, stable)
 	case a.Applied != applicable && !isCatchingUp:
-		j.fail(ruleWriteSchedule, "has applied entry %d, although %d is committed and %d is durable",
+		ck.fail(ruleWriteSchedule, "has applied entry %d, although %d is committed and %d is durable",
 			a.Applied, a.Commit, a.Stable)
 	case a.SnapshotsInstalled != d.installed:
-		j.fail(ruleWriteSchedule, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
+		ck.fail(ruleWriteSchedule, "reports %d installed snapshots instead of %d", a.SnapshotsInstalled, d.installed)
 	}
 }
 
@@ -99,14 +99,14 @@ func (j *Judge) checkWrites() {
 //
 // A confirmed write advances the stable index only if its last entry is still in the log. The entry may be
 // gone, for example because a new leader replaced it while it was being written.
-func (j *Judge) recordPersisted() uint64 {
-	d, stable := &j.disk, j.before.Stable
-	for i := range j.inputs {
-		p, is := j.inputs[i].Input.(replica.Persisted)
+func (ck *Checker) recordPersisted() uint64 {
+	d, stable := &ck.disk, ck.before.Stable
+	for i := range ck.inputs {
+		p, is := ck.inputs[i].Input.(replica.Persisted)
 		for ; is && len(d.writes) > 0 && d.writes[0].token <= p.Token; d.writes = d.writes[1:] {
 			w := &d.writes[0]
-			d.durableToken, d.durable, d.waitingSince = w.token, w.hard, exactly(j.inputs[i].raftClock)
-			if j.before.holds(w.index, w.term) {
+			d.durableToken, d.durable, d.waitingSince = w.token, w.hard, exactly(ck.inputs[i].raftClock)
+			if ck.before.holds(w.index, w.term) {
 				stable = max(stable, w.index)
 			}
 		}
@@ -118,19 +118,19 @@ func (j *Judge) recordPersisted() uint64 {
 //
 // stable is the last log index that was known to be durable before the write. recordWrite returns that index,
 // adjusted if p overwrites entries or installs a snapshot.
-func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
-	d := &j.disk
+func (ck *Checker) recordWrite(p *replica.Persist, stable uint64) uint64 {
+	d := &ck.disk
 	repeatsHard := p.Hard != nil && *p.Hard == d.hard
 	isEmpty := p.Hard == nil && p.Install == nil && len(p.Entries) == 0
-	if repeatsHard || (isEmpty && !hasEffect[replica.Stage](j.effects)) {
-		j.fail(ruleNoRedundantIO, "wrote to its disk what the disk already had")
+	if repeatsHard || (isEmpty && !hasEffect[replica.Stage](ck.effects)) {
+		ck.fail(ruleNoRedundantIO, "wrote to its disk what the disk already had")
 	}
 	if p.Hard != nil {
 		d.hard = *p.Hard
 	}
 	w := pendingWrite{token: p.Token, hard: d.hard}
 	if in := p.Install; in != nil {
-		j.after.base, d.rewritten = in.Meta, true
+		ck.after.base, d.rewritten = in.Meta, true
 		d.installed++
 		if stable < in.Meta.Index || !in.KeepLog {
 			stable = in.Meta.Index
@@ -139,11 +139,11 @@ func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 	if n := len(p.Entries); n > 0 {
 		w.index, w.term = p.Entries[n-1].Index, p.Entries[n-1].Term
 		first := p.Entries[0]
-		if !j.batched && j.before.holds(first.Index, first.Term) {
-			j.fail(ruleNoRedundantIO, "wrote entry %d again, which its log already held", first.Index)
+		if !ck.batched && ck.before.holds(first.Index, first.Term) {
+			ck.fail(ruleNoRedundantIO, "wrote entry %d again, which its log already held", first.Index)
 		}
 		stable = min(stable, first.Index-1)
-		d.rewritten = d.rewritten || first.Index <= j.before.LastIndex
+		d.rewritten = d.rewritten || first.Index <= ck.before.LastIndex
 	}
 	d.issuedToken, d.writes = p.Token, append(d.writes, w)
 	return stable
@@ -151,15 +151,15 @@ func (j *Judge) recordWrite(p *replica.Persist, stable uint64) uint64 {
 
 // checkCompaction checks that the server has compacted its log exactly as far as it should. Compacting too
 // little wastes memory. Compacting too much discards entries that a lagging follower may still need.
-func (j *Judge) checkCompaction() {
-	b, a := j.before, j.after
-	if j.leaderChanged || j.mayHaveLostLeader() || a.SnapshotsInstalled != b.SnapshotsInstalled {
+func (ck *Checker) checkCompaction() {
+	b, a := ck.before, ck.after
+	if ck.leaderChanged || ck.mayHaveLostLeader() || a.SnapshotsInstalled != b.SnapshotsInstalled {
 		return // the server may have compacted its log twice in this step
 	}
 
-	margin, held := j.cfg.SnapshotMargin, a.Applied-b.base.Index
+	margin, held := ck.cfg.SnapshotMargin, a.Applied-b.base.Index
 	want := b.base.Index
-	if j.logExceeds(j.cfg.Bounds.LogBytes) {
+	if ck.logExceeds(ck.cfg.Bounds.LogBytes) {
 		// When the log takes too many bytes, the server has to compact more than usual. It should keep a quarter
 		// of the applied entries, or Config.SnapshotMargin of them if that is fewer.
 		want = a.Applied - min(margin, held/4)
@@ -168,17 +168,17 @@ func (j *Judge) checkCompaction() {
 		// the last Config.SnapshotMargin of them.
 		want = a.Applied - margin
 	}
-	if j.lead != nil {
-		want = j.spareForReceivers(want)
+	if ck.lead != nil {
+		want = ck.spareForReceivers(want)
 	} else if a.Role == raft.Leader {
 		want = min(want, a.base.Index) // without a model of its peers, any entry may be needed
 	}
 
 	if a.base.Index > want {
-		j.fail(ruleCompactionMargin,
+		ck.fail(ruleCompactionMargin,
 			"compacted its log up to entry %d, but should have kept the entries after %d for followers", a.base.Index, want)
 	} else if a.base.Index < want {
-		j.fail(ruleSizeLimits, "keeps its log from entry %d on, but should have compacted it up to entry %d",
+		ck.fail(ruleSizeLimits, "keeps its log from entry %d on, but should have compacted it up to entry %d",
 			a.FirstIndex, want)
 	}
 }
@@ -186,18 +186,18 @@ func (j *Judge) checkCompaction() {
 // spareForReceivers returns how far a leader must compact, if it would compact up to index but for the followers that
 // catch up by a snapshot. It waits for them until its log exceeds Bounds.LogBytes by the size of the state. Until then,
 // it also skips a compaction that would get less than halfway to index.
-func (j *Judge) spareForReceivers(index uint64) uint64 {
-	base := j.before.base.Index
+func (ck *Checker) spareForReceivers(index uint64) uint64 {
+	base := ck.before.base.Index
 	if index == base {
 		return base
 	}
 
 	oldest, least := base, base+(index-base)/2
-	if j.logExceeds(j.cfg.Bounds.LogBytes + j.before.StateBytes) {
+	if ck.logExceeds(ck.cfg.Bounds.LogBytes + ck.before.StateBytes) {
 		oldest, least = base+1, base
 	}
-	for _, p := range j.lead.peers {
-		isWaitedFor := p.chunk.snapshot > 0 && j.raftClock < p.heardAt+idleTimeouts*j.cfg.ElectionTimeout
+	for _, p := range ck.lead.peers {
+		isWaitedFor := p.chunk.snapshot > 0 && ck.raftClock < p.heardAt+idleTimeouts*ck.cfg.ElectionTimeout
 		if reached := max(p.chunk.snapshot, p.match); isWaitedFor && reached >= oldest {
 			index = min(index, reached)
 		}
@@ -212,33 +212,33 @@ func (j *Judge) spareForReceivers(index uint64) uint64 {
 //
 // From the default of Bounds.LogBytes on, it returns false without measuring the log, because no simulated
 // log grows that large.
-func (j *Judge) logExceeds(bound int) bool {
-	return bound < limits.LogBytesMax && entriesSize(j.after.Entries)+entriesSize(j.before.between(0,
-		j.after.base.Index)) > bound
+func (ck *Checker) logExceeds(bound int) bool {
+	return bound < limits.LogBytesMax && entriesSize(ck.after.Entries)+entriesSize(ck.before.between(0,
+		ck.after.base.Index)) > bound
 }
 
 // diskWait returns how long the server has been waiting for its disk to confirm a log write. It returns 0 if
 // the whole log was durable before this step.
-func (j *Judge) diskWait() span[time.Duration] {
-	if j.before.Stable == j.before.LastIndex {
+func (ck *Checker) diskWait() span[time.Duration] {
+	if ck.before.Stable == ck.before.LastIndex {
 		return span[time.Duration]{}
 	}
-	return span[time.Duration]{j.raftClock - j.disk.waitingSince.most, j.raftClock - j.disk.waitingSince.least}
+	return span[time.Duration]{ck.raftClock - ck.disk.waitingSince.most, ck.raftClock - ck.disk.waitingSince.least}
 }
 
-// updateAndCheckDisk brings the Judge's model of the server's disk up to date, ready for the next step. Along the
+// updateAndCheckDisk brings the Checker's model of the server's disk up to date, ready for the next step. Along the
 // way, it checks that the server does not waste resources on oversized snapshot chunks, on connections to the
 // wrong peers, or on needless copies of its state machine.
-func (j *Judge) updateAndCheckDisk() {
-	d, b, a := &j.disk, j.before, j.after
+func (ck *Checker) updateAndCheckDisk() {
+	d, b, a := &ck.disk, ck.before, ck.after
 	if b.Stable == b.LastIndex || a.Stable == a.LastIndex {
-		d.waitingSince = exactly(j.raftClock)
+		d.waitingSince = exactly(ck.raftClock)
 	} else if d.rewritten || a.Stable != b.Stable {
-		d.waitingSince.most = j.raftClock
+		d.waitingSince.most = ck.raftClock
 	}
-	for _, e := range j.effects {
+	for _, e := range ck.effects {
 		if s, is := e.(replica.Stage); is {
-			j.checkChunk(&s.Chunk)
+			ck.checkChunk(&s.Chunk)
 			d.staged = raft.Staged{Meta: s.Meta, Next: s.Number + 1}
 			if s.Chunk.Last {
 				d.staged = raft.Staged{}
@@ -246,20 +246,20 @@ func (j *Judge) updateAndCheckDisk() {
 		}
 	}
 	if a.ConfigurationIndex != b.ConfigurationIndex || a.base.ConfigurationIndex != b.base.ConfigurationIndex {
-		j.checkServers()
+		ck.checkServers()
 	}
 	// The server may hold one extra copy of its state machine while it sends a snapshot, and one while it
 	// receives a snapshot.
 	if needed := min(a.Sending, 1) + min(d.staged.Next, 1); uint64(a.Copies) > needed {
-		j.fail(ruleSizeLimits, "keeps a copy of its state for a snapshot that nobody sends any more")
+		ck.fail(ruleSizeLimits, "keeps a copy of its state for a snapshot that nobody sends any more")
 	}
 }
 
 // checkServers checks that this server stays connected to the right servers, each at its latest address.
 // Those are the members of every configuration in the log, and of the configuration in the snapshot that
 // precedes the log.
-func (j *Judge) checkServers() {
-	a := j.after
+func (ck *Checker) checkServers() {
+	a := ck.after
 	want := slices.Clone(a.base.Configuration.Servers)
 	for _, e := range a.Entries {
 		if c := e.Configuration; c != nil {
@@ -269,8 +269,8 @@ func (j *Judge) checkServers() {
 		}
 	}
 	slices.SortFunc(want, func(s, t raft.Server) int { return cmp.Compare(s.ID, t.ID) })
-	if got := j.node.Servers().Servers; !slices.Equal(got, want) {
-		j.fail(ruleMemberChanges, "keeps in touch with %+v, but its log names %+v", got, want)
+	if got := ck.node.Servers().Servers; !slices.Equal(got, want) {
+		ck.fail(ruleMemberChanges, "keeps in touch with %+v, but its log names %+v", got, want)
 	}
 }
 
@@ -279,7 +279,7 @@ func (j *Judge) checkServers() {
 //
 // The check may underestimate the chunk's size. It counts only the keys, values and client IDs, plus
 // recordBytes for each record.
-func (j *Judge) checkChunk(c *kv.Chunk) {
+func (ck *Checker) checkChunk(c *kv.Chunk) {
 	records := len(c.Items) + len(c.Sessions)
 	bytes := records * recordBytes
 	for _, r := range c.Items {
@@ -288,8 +288,8 @@ func (j *Judge) checkChunk(c *kv.Chunk) {
 	for i := range c.Sessions {
 		bytes += len(c.Sessions[i].Client)
 	}
-	if records > 1 && bytes > j.cfg.ChunkBytes {
-		j.fail(ruleSizeLimits, "got a chunk with %d records of %d bytes; the limit is %d",
-			records, bytes, j.cfg.ChunkBytes)
+	if records > 1 && bytes > ck.cfg.ChunkBytes {
+		ck.fail(ruleSizeLimits, "got a chunk with %d records of %d bytes; the limit is %d",
+			records, bytes, ck.cfg.ChunkBytes)
 	}
 }

@@ -4,15 +4,15 @@
 // This catches a bug the first time that the faulty code runs. By contrast, the checks in the "invariants"
 // package see only the damage that a bug does to a cluster, which may take a rare combination of faults.
 //
-// Call New each time a server starts, and Judge.Stepped after every step.
+// Call New each time a server starts, and Checker.Stepped after every step.
 //
 // # Method
 //
-// A Judge holds the server's state before and after the step. It also keeps its own model of the
+// A Checker holds the server's state before and after the step. It also keeps its own model of the
 // server's pending writes, replies owed, followers' progress, read rounds and open requests. From
 // these it predicts the step, and compares the prediction with the server's new state and effects.
 //
-// For example, a follower receives a new entry from its leader. The Judge predicts that the follower appends
+// For example, a follower receives a new entry from its leader. The Checker predicts that the follower appends
 // the entry now, and acknowledges it in the step that makes it durable. If the follower replies earlier, it has
 // sent a message that nothing called for, which breaks rule D44. If it does not reply in that step, it breaks
 // rule D43.

@@ -10,7 +10,7 @@ import (
 )
 
 // This file checks that a server takes part in elections exactly as designed. Each time the server handles a
-// single input, such as a message or a tick, the Judge predicts the server's new role, term, vote and election
+// single input, such as a message or a tick, the Checker predicts the server's new role, term, vote and election
 // timer, and compares them with the actual values. "Figure 2" refers to the Raft paper.
 
 const (
@@ -31,7 +31,7 @@ const (
 	ruleRoleTransitions = "D42"
 )
 
-// voterState is the part of a server's election state that the server does not expose, so the Judge must track it.
+// voterState is the part of a server's election state that the server does not expose, so the Checker must track it.
 type voterState struct {
 	// heardUntil is the time, on Raft's clock, until which the leader counts as alive.
 	heardUntil time.Duration
@@ -70,59 +70,59 @@ func (p *prediction) becomeFollower(term uint64) {
 
 // checkElections checks that the server's role, term and vote changed as Figure 2 of the Raft paper
 // specifies. It can do so only for a step with a single input. For any other step, it just updates the
-// Judge's state for later checks.
-func (j *Judge) checkElections() {
-	defer j.recordLeaderContact()
-	if j.batched {
-		j.updateTally()
+// Checker's state for later checks.
+func (ck *Checker) checkElections() {
+	defer ck.recordLeaderContact()
+	if ck.batched {
+		ck.updateTally()
 		return
 	}
-	in, b, a := &j.inputs[0], j.before, j.after
+	in, b, a := &ck.inputs[0], ck.before, ck.after
 	o := prediction{electionState: b.electionState(), rule: ruleRoleTransitions}
-	wait := max(0, b.Wait-j.elapsed)
+	wait := max(0, b.Wait-ck.elapsed)
 	switch in.Input.(type) {
 	case replica.Received:
 		if in.Message != nil {
-			j.predictMessage(&o, in.Message)
+			ck.predictMessage(&o, in.Message)
 		}
 	case replica.Tick:
-		j.predictTick(&o, wait)
+		ck.predictTick(&o, wait)
 	case replica.Persisted:
-		j.tallyVotes(&o)
+		ck.tallyVotes(&o)
 	case replica.TimeOut:
-		if bound := j.voter.refusesVotesUntil; j.cfg.Lease == 0 || j.clock >= bound.most {
+		if bound := ck.voter.refusesVotesUntil; ck.cfg.Lease == 0 || ck.clock >= bound.most {
 			wait = 0
 		} else {
-			o.inDoubt = j.clock >= bound.least
+			o.inDoubt = ck.clock >= bound.least
 		}
 	}
 	switch {
 	case o.inDoubt:
-		j.step.batched = true // make the later checks allow for the uncertainty
-		j.updateTally()
+		ck.step.batched = true // make the later checks allow for the uncertainty
+		ck.updateTally()
 	case a.electionState() != o.electionState && o.rule == ruleLeaderStickiness && in.Message != nil:
-		j.fail(o.rule, "heeded the candidate %s, although it had to assume that a leader was alive: it became %s instead of %s",
+		ck.fail(o.rule, "heeded the candidate %s, although it had to assume that a leader was alive: it became %s instead of %s",
 			in.Message.From, a.electionState(), o.electionState)
 	case a.electionState() != o.electionState:
-		j.fail(o.rule, "reacted wrongly to %s: it became %s instead of %s", j.describeInput(), a.electionState(), o.electionState)
+		ck.fail(o.rule, "reacted wrongly to %s: it became %s instead of %s", ck.describeInput(), a.electionState(), o.electionState)
 	case a.Role == raft.Leader:
 	case o.resetsTimer:
-		j.checkNewWait()
+		ck.checkNewWait()
 	case a.Wait > wait:
-		j.fail(ruleElectionTimers, "put off its election timeout for no reason: after %s, it has %v left instead of %v",
-			j.describeInput(), a.Wait, wait)
+		ck.fail(ruleElectionTimers, "put off its election timeout for no reason: after %s, it has %v left instead of %v",
+			ck.describeInput(), a.Wait, wait)
 	case a.Wait < wait:
-		j.fail(ruleElectionTimers, "counted too much time towards its election timeout: after %s, it has %v left instead of %v. "+
-			"Only ticks count, and each for at most a heartbeat interval, even after a pause", j.describeInput(), a.Wait, wait)
+		ck.fail(ruleElectionTimers, "counted too much time towards its election timeout: after %s, it has %v left instead of %v. "+
+			"Only ticks count, and each for at most a heartbeat interval, even after a pause", ck.describeInput(), a.Wait, wait)
 	}
 }
 
 // describeInput describes the single input of the step.
-func (j *Judge) describeInput() string {
-	switch in := &j.inputs[0]; {
+func (ck *Checker) describeInput() string {
+	switch in := &ck.inputs[0]; {
 	case in.Message != nil:
 		return describe(in.Message) + " from " + string(in.Message.From)
-	case j.ticked:
+	case ck.ticked:
 		return "a tick"
 	default:
 		if _, is := in.Input.(replica.Persisted); is {
@@ -135,40 +135,40 @@ func (j *Judge) describeInput() string {
 // checkNewWait checks an election timer that was just reset. The new timeout must be at least one election
 // timeout, and less than two. It must also be random: a server that picks the same timeout three times in a
 // row breaks the rule.
-func (j *Judge) checkNewWait() {
-	v, wait, timeout := &j.voter, j.after.Wait, j.cfg.ElectionTimeout
+func (ck *Checker) checkNewWait() {
+	v, wait, timeout := &ck.voter, ck.after.Wait, ck.cfg.ElectionTimeout
 	if wait < timeout || wait >= 2*timeout {
 		cause := "its start"
-		if len(j.inputs) > 0 {
-			cause = j.describeInput()
+		if len(ck.inputs) > 0 {
+			cause = ck.describeInput()
 		}
-		j.fail(ruleElectionTimers, "did not reset its election timer correctly: after %s, it has %s left instead of %v to %v",
+		ck.fail(ruleElectionTimers, "did not reset its election timer correctly: after %s, it has %s left instead of %v to %v",
 			cause, textfmt.Duration(wait), timeout, 2*timeout)
 	}
 	if v.lastTimeouts == [2]time.Duration{wait, wait} {
-		j.fail(ruleElectionTimers, "began a wait of %v for a leader three times in a row", wait)
+		ck.fail(ruleElectionTimers, "began a wait of %v for a leader three times in a row", wait)
 	}
 	v.lastTimeouts = [2]time.Duration{v.lastTimeouts[1], wait}
 }
 
 // predictTick predicts the outcome of a tick, given that wait is the time left on the election timer.
-func (j *Judge) predictTick(o *prediction, wait time.Duration) {
+func (ck *Checker) predictTick(o *prediction, wait time.Duration) {
 	switch {
 	case o.role == raft.Leader:
-		if j.after.Role != raft.Leader { // checkStepDown checks the reason
+		if ck.after.Role != raft.Leader { // checkStepDown checks the reason
 			o.becomeFollower(o.term)
 		}
 	case wait > 0:
 		o.rule = ruleLeaderStickiness
-	case j.mayTrustLeader() && j.after.Wait == 0: // the timer has expired early, and the server waits on
+	case ck.mayTrustLeader() && ck.after.Wait == 0: // the timer has expired early, and the server waits on
 	default:
 		o.leader = raft.None
 		o.resetsTimer = true
 		o.rule = ruleElectionTimers
-		if j.before.mayCampaign() {
+		if ck.before.mayCampaign() {
 			o.role = raft.PreCandidate
-			j.expectVoteRequests(raft.Message{Type: raft.PreVote, Term: o.term + 1})
-			j.tallyVotes(o)
+			ck.expectVoteRequests(raft.Message{Type: raft.PreVote, Term: o.term + 1})
+			ck.tallyVotes(o)
 		}
 	}
 }
@@ -176,13 +176,13 @@ func (j *Judge) predictTick(o *prediction, wait time.Duration) {
 // mayTrustLeader reports whether less than an election timeout may have passed, on the server's own clock, since it
 // heard a leader or started. The node's timers can expire before then, because they count from the previous tick. But
 // no rule may demand that the server acts on them (thesis §3.4, §4.2.3), and with leases, I25 forbids it.
-func (j *Judge) mayTrustLeader() bool { return j.clock < j.voter.refusesVotesUntil.most }
+func (ck *Checker) mayTrustLeader() bool { return ck.clock < ck.voter.refusesVotesUntil.most }
 
 // predictMessage predicts the outcome of a Raft message, and records the reply that the server owes.
-func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
+func (ck *Checker) predictMessage(o *prediction, m *raft.Message) {
 	isOrdinaryVote := m.Type == raft.Vote && !m.Transfer
 	if m.Type == raft.PreVote || isOrdinaryVote {
-		if j.predictStickyRejection(o, m) {
+		if ck.predictStickyRejection(o, m) {
 			return
 		}
 	}
@@ -195,153 +195,153 @@ func (j *Judge) predictMessage(o *prediction, m *raft.Message) {
 	switch m.Type {
 	case raft.PreVote:
 		reply := raft.Message{Type: raft.PreVoteReply, To: m.From, Term: m.Term}
-		if m.Term <= o.term || j.before.isAheadOf(m.Index, m.LogTerm) {
+		if m.Term <= o.term || ck.before.isAheadOf(m.Index, m.LogTerm) {
 			reply.Term, reply.Refused = o.term, true
 		}
-		j.expectMessage(ruleRoleTransitions, reply)
+		ck.expectMessage(ruleRoleTransitions, reply)
 	case raft.Vote:
 		mayVote := o.vote == raft.None || o.vote == m.From
-		grants := m.Term == o.term && mayVote && !j.before.isAheadOf(m.Index, m.LogTerm)
+		grants := m.Term == o.term && mayVote && !ck.before.isAheadOf(m.Index, m.LogTerm)
 		if grants {
 			o.vote, o.resetsTimer = m.From, true
 		}
-		j.expectMessage(ruleRoleTransitions, raft.Message{
+		ck.expectMessage(ruleRoleTransitions, raft.Message{
 			Type: raft.VoteReply, To: m.From, Term: o.term, Refused: !grants,
 		})
 	case raft.PreVoteReply:
 		counts := m.Refused || m.Term == o.term+1
 		if o.role == raft.PreCandidate && counts {
-			j.recordVote(o, m)
+			ck.recordVote(o, m)
 		}
 	case raft.VoteReply:
 		if o.role == raft.Candidate && m.Term == o.term {
-			j.recordVote(o, m)
+			ck.recordVote(o, m)
 		}
 	case raft.TimeoutNow:
 		o.rule = ruleTransfer
-		if m.Term == o.term && o.role != raft.Leader && j.before.mayCampaign() {
-			j.becomeCandidate(o, true)
+		if m.Term == o.term && o.role != raft.Leader && ck.before.mayCampaign() {
+			ck.becomeCandidate(o, true)
 		}
 	case raft.Append, raft.Snapshot:
-		j.handleLeaderMessage(o, m)
+		ck.handleLeaderMessage(o, m)
 	}
 }
 
 // predictStickyRejection applies the rule of leader stickiness to m, a vote or pre-vote request: a server must
 // turn a candidate down while the current leader may still be alive. It returns true if the server must turn m
-// down. In that case, the Judge expects the server to refuse a pre-vote request, but to ignore a vote request.
+// down. In that case, the Checker expects the server to refuse a pre-vote request, but to ignore a vote request.
 //
-// o is the Judge's prediction of the server's state after this step. If the Judge cannot tell whether the rule
+// o is the Checker's prediction of the server's state after this step. If the Checker cannot tell whether the rule
 // applies, it marks o as uncertain, and the result is true as well.
-func (j *Judge) predictStickyRejection(o *prediction, m *raft.Message) bool {
-	v, leases := &j.voter, j.cfg.Lease > 0
-	heardLeader := o.leader != raft.None && j.raftClock < v.heardUntil
+func (ck *Checker) predictStickyRejection(o *prediction, m *raft.Message) bool {
+	v, leases := &ck.voter, ck.cfg.Lease > 0
+	heardLeader := o.leader != raft.None && ck.raftClock < v.heardUntil
 	leaderAlive := o.role == raft.Leader || heardLeader
 	wouldDepose := leaderAlive && m.Term > o.term
-	boundByLease := leases && j.clock < v.refusesVotesUntil.least
+	boundByLease := leases && ck.clock < v.refusesVotesUntil.least
 	if wouldDepose || boundByLease {
 		o.rule = ruleLeaderStickiness
 		if m.Type == raft.PreVote {
-			j.expectMessage(ruleLeaderStickiness, raft.Message{
+			ck.expectMessage(ruleLeaderStickiness, raft.Message{
 				Type: raft.PreVoteReply, To: m.From, Term: o.term, Refused: true,
 			})
 		}
 		return true
 	}
 	challengesLeader := o.leader != raft.None && m.Term > o.term
-	o.inDoubt = (leases || challengesLeader) && j.mayTrustLeader()
+	o.inDoubt = (leases || challengesLeader) && ck.mayTrustLeader()
 	return o.inDoubt
 }
 
 // expectVoteRequests records that the server should now start a campaign, and so must send the vote request m
 // to every other voter. It also forgets the replies to any earlier campaign.
-func (j *Judge) expectVoteRequests(m raft.Message) {
-	b := j.before
+func (ck *Checker) expectVoteRequests(m raft.Message) {
+	b := ck.before
 	m.Index, m.LogTerm = b.LastIndex, b.termAt(b.LastIndex)
 	for _, s := range b.Configuration.Servers {
 		if s.ID != b.ID && !s.Learner {
 			m.To = s.ID
-			j.expectMessage(ruleRoleTransitions, m)
+			ck.expectMessage(ruleRoleTransitions, m)
 		}
 	}
-	j.voter.votes = map[raft.ID]bool{}
+	ck.voter.votes = map[raft.ID]bool{}
 }
 
-func (j *Judge) becomeCandidate(o *prediction, transfer bool) {
-	o.electionState, o.resetsTimer = electionState{role: raft.Candidate, term: o.term + 1, vote: j.cfg.ID}, true
-	j.expectVoteRequests(raft.Message{Type: raft.Vote, Term: o.term, Transfer: transfer})
+func (ck *Checker) becomeCandidate(o *prediction, transfer bool) {
+	o.electionState, o.resetsTimer = electionState{role: raft.Candidate, term: o.term + 1, vote: ck.cfg.ID}, true
+	ck.expectVoteRequests(raft.Message{Type: raft.Vote, Term: o.term, Transfer: transfer})
 }
 
 // recordVote records a reply to a vote request, and counts the votes again. Only the first reply from each server
 // counts.
-func (j *Judge) recordVote(o *prediction, m *raft.Message) {
-	if _, again := j.voter.votes[m.From]; !again && j.voter.votes != nil {
-		j.voter.votes[m.From] = !m.Refused
+func (ck *Checker) recordVote(o *prediction, m *raft.Message) {
+	if _, again := ck.voter.votes[m.From]; !again && ck.voter.votes != nil {
+		ck.voter.votes[m.From] = !m.Refused
 	}
-	j.tallyVotes(o)
+	ck.tallyVotes(o)
 }
 
 // tallyVotes predicts the result of the server's campaign from the replies so far. If a majority says yes, a
 // pre-candidate becomes a candidate, and a candidate becomes the leader. If a majority says no, the server
 // becomes a follower. A candidate's own vote counts only once it is durable.
-func (j *Judge) tallyVotes(o *prediction) {
+func (ck *Checker) tallyVotes(o *prediction) {
 	if o.role != raft.PreCandidate && o.role != raft.Candidate {
 		return
 	}
 	said := func(grants bool) bool {
-		return hasMajorityOf(&j.before.Configuration, func(id raft.ID) bool {
-			if id == j.cfg.ID {
-				ownVoteCounts := o.role == raft.PreCandidate || j.disk.durable == raft.HardState{Term: o.term, Vote: id}
+		return hasMajorityOf(&ck.before.Configuration, func(id raft.ID) bool {
+			if id == ck.cfg.ID {
+				ownVoteCounts := o.role == raft.PreCandidate || ck.disk.durable == raft.HardState{Term: o.term, Vote: id}
 				return grants && ownVoteCounts
 			}
-			answer, answered := j.voter.votes[id]
+			answer, answered := ck.voter.votes[id]
 			return answered && answer == grants
 		})
 	}
 	switch {
-	case j.voter.votes == nil:
+	case ck.voter.votes == nil:
 		o.inDoubt = true
 	case said(true) && o.role == raft.PreCandidate:
-		j.becomeCandidate(o, false)
+		ck.becomeCandidate(o, false)
 	case said(true):
-		o.role, o.leader = raft.Leader, j.cfg.ID
+		o.role, o.leader = raft.Leader, ck.cfg.ID
 	case said(false):
 		o.becomeFollower(o.term)
 	}
 }
 
-// updateTally updates the Judge's record of the votes that the server has received, after a step with several
-// inputs. The Judge does not follow such a step input by input, so it cannot tell whether the server counted a
+// updateTally updates the Checker's record of the votes that the server has received, after a step with several
+// inputs. The Checker does not follow such a step input by input, so it cannot tell whether the server counted a
 // vote or pre-vote reply among them. If there was such a reply, the tally becomes unknown (nil).
-func (j *Judge) updateTally() {
+func (ck *Checker) updateTally() {
 	asks := func(m *raft.Message) bool { return m.Type == raft.PreVote }
 	answers := func(in Input) bool {
 		return hasType(in.Message, raft.PreVoteReply, raft.VoteReply)
 	}
 	switch {
-	case slices.ContainsFunc(j.inputs, answers):
-		j.voter.votes = nil
-	case j.after.Term != j.before.Term || slices.ContainsFunc(j.sent, asks):
-		j.voter.votes = map[raft.ID]bool{}
+	case slices.ContainsFunc(ck.inputs, answers):
+		ck.voter.votes = nil
+	case ck.after.Term != ck.before.Term || slices.ContainsFunc(ck.sent, asks):
+		ck.voter.votes = map[raft.ID]bool{}
 	}
 }
 
 // recordLeaderContact records when the server last heard from a leader. If read leases are enabled, the server
 // must grant no votes for one election timeout after that moment, except in a leadership transfer, because the
 // leader's lease relies on it.
-func (j *Judge) recordLeaderContact() {
-	v, timeout := &j.voter, j.cfg.ElectionTimeout
-	for i := range j.inputs {
-		switch m := j.inputs[i].Message; {
+func (ck *Checker) recordLeaderContact() {
+	v, timeout := &ck.voter, ck.cfg.ElectionTimeout
+	for i := range ck.inputs {
+		switch m := ck.inputs[i].Message; {
 		case !hasType(m, raft.Append, raft.Snapshot):
-		case m.Term == j.after.Term:
-			v.heardUntil, v.refusesVotesUntil = j.inputs[i].raftClock+timeout, exactly(j.clock+timeout)
-		case m.Term >= j.before.Term:
+		case m.Term == ck.after.Term:
+			v.heardUntil, v.refusesVotesUntil = ck.inputs[i].raftClock+timeout, exactly(ck.clock+timeout)
+		case m.Term >= ck.before.Term:
 			// The term changed in this step, and m is from the old leader. If m arrived before the term
 			// changed, the server accepted m, and must refuse votes for another election timeout. If m arrived
 			// afterwards, the server rejected it. We cannot tell which happened, so raise only the upper bound
 			// of refusesVotesUntil.
-			v.refusesVotesUntil.most = j.clock + timeout
+			v.refusesVotesUntil.most = ck.clock + timeout
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // This file holds the design rules for a follower that receives entries or snapshot chunks from its leader.
-// "Figure 2" and "Figure 13" refer to the Raft paper. A reply is "owed" from the moment the Judge predicts it
+// "Figure 2" and "Figure 13" refer to the Raft paper. A reply is "owed" from the moment the Checker predicts it
 // until the server sends it.
 
 const (
@@ -21,9 +21,9 @@ const (
 )
 
 // handleLeaderMessage checks the handling of an Append or a snapshot chunk.
-func (j *Judge) handleLeaderMessage(o *prediction, m *raft.Message) {
+func (ck *Checker) handleLeaderMessage(o *prediction, m *raft.Message) {
 	if m.Term < o.term { // the higher term in the reply makes the old leader step down
-		j.expectMessage(ruleFollowerReplies, raft.Message{
+		ck.expectMessage(ruleFollowerReplies, raft.Message{
 			Type: raft.AppendReply, To: m.From, Term: o.term, Refused: true, Match: m.Index,
 		})
 		return
@@ -31,22 +31,22 @@ func (j *Judge) handleLeaderMessage(o *prediction, m *raft.Message) {
 	o.becomeFollower(m.Term)
 	o.leader, o.resetsTimer = m.From, true
 	if m.Type == raft.Append {
-		j.handleAppend(m)
+		ck.handleAppend(m)
 	} else {
-		j.handleChunk(m)
+		ck.handleChunk(m)
 	}
 }
 
 // handleAppend checks the log after an Append, and records the reply that the follower owes.
-func (j *Judge) handleAppend(m *raft.Message) {
-	b := j.before
+func (ck *Checker) handleAppend(m *raft.Message) {
+	b := ck.before
 	reply := raft.Message{Type: raft.AppendReply, To: m.From, Term: m.Term, Round: m.Round}
 	last, commit := b.LastIndex, b.Commit
 	if m.Index >= b.base.Index && !b.holds(m.Index, m.LogTerm) {
 		reply.Refused, reply.Match = true, m.Index
 		reply.Index, reply.LogTerm = b.lastPossibleMatch(m.Index, m.LogTerm)
 	} else {
-		j.expectEarlyReply(reply)
+		ck.expectEarlyReply(reply)
 		entries := m.Entries
 		if b.IsThrottled {
 			entries = nil
@@ -58,16 +58,16 @@ func (j *Judge) handleAppend(m *raft.Message) {
 		reply.Match = max(end, b.base.Index)
 		commit = max(commit, min(m.Commit, reply.Match))
 	}
-	j.expectMessage(ruleFollowerReplies, reply)
-	j.checkLog(ruleFollowerReplies, last, commit)
+	ck.expectMessage(ruleFollowerReplies, reply)
+	ck.checkLog(ruleFollowerReplies, last, commit)
 }
 
 // checkLog checks that the server's last log index and commit index after the step equal the given values. A
 // mismatch is reported as a violation of the given rule.
-func (j *Judge) checkLog(rule string, last, commit uint64) {
-	if a := j.after; a.LastIndex != last || a.Commit != commit {
-		j.fail(rule, "has %s, %d of them committed, after %s; it should have %d and %d",
-			textfmt.Count(int(a.LastIndex), "entry"), a.Commit, j.describeInput(), last, commit)
+func (ck *Checker) checkLog(rule string, last, commit uint64) {
+	if a := ck.after; a.LastIndex != last || a.Commit != commit {
+		ck.fail(rule, "has %s, %d of them committed, after %s; it should have %d and %d",
+			textfmt.Count(int(a.LastIndex), "entry"), a.Commit, ck.describeInput(), last, commit)
 	}
 }
 
@@ -80,11 +80,11 @@ func (j *Judge) checkLog(rule string, last, commit uint64) {
 //   - A write has been pending for at least a heartbeat interval.
 //   - The write has not taken so long that the disk counts as hung (see diskTimeouts).
 //   - The term that the reply carries is already on disk.
-func (j *Judge) expectEarlyReply(reply raft.Message) {
-	waited := j.diskWait()
-	lags, hangs := j.cfg.HeartbeatInterval, diskTimeouts*j.cfg.ElectionTimeout
-	if j.disk.durable.Term == reply.Term && waited.most >= lags && waited.least <= hangs {
-		j.owed = append(j.owed, owedMessage{
+func (ck *Checker) expectEarlyReply(reply raft.Message) {
+	waited := ck.diskWait()
+	lags, hangs := ck.cfg.HeartbeatInterval, diskTimeouts*ck.cfg.ElectionTimeout
+	if ck.disk.durable.Term == reply.Term && waited.most >= lags && waited.least <= hangs {
+		ck.owed = append(ck.owed, owedMessage{
 			Message: reply, rule: ruleFollowerReplies, optional: waited.least < lags || waited.most > hangs,
 		})
 	}
@@ -97,18 +97,18 @@ func (j *Judge) expectEarlyReply(reply raft.Message) {
 //   - The chunk is the next one in order.
 //
 // The follower may then also stage the following chunks, which it has received early.
-func (j *Judge) handleChunk(m *raft.Message) {
-	b, meta := j.before, m.Meta
+func (ck *Checker) handleChunk(m *raft.Message) {
+	b, meta := ck.before, m.Meta
 	done := raft.Message{
 		Type: raft.AppendReply, To: m.From, Term: m.Term, Round: m.Round, Match: max(b.Commit, meta.Index),
 	}
 	due := uint64(0)
-	if s := j.disk.staged; s.Meta.Index == meta.Index && s.Meta.Term == meta.Term {
+	if s := ck.disk.staged; s.Meta.Index == meta.Index && s.Meta.Term == meta.Term {
 		due = s.Next
 	}
 	takes := meta.Index > b.Commit && m.Chunk == due
 	needed, isComplete := due, false
-	for _, e := range j.effects {
+	for _, e := range ck.effects {
 		if s, is := e.(replica.Stage); is && s.Number == needed {
 			needed, isComplete = needed+1, s.Chunk.Last
 		}
@@ -117,25 +117,25 @@ func (j *Judge) handleChunk(m *raft.Message) {
 	last, commit := b.LastIndex, b.Commit
 	switch {
 	case meta.Index <= b.Commit:
-		j.expectMessage(ruleSnapshotResumption, done)
+		ck.expectMessage(ruleSnapshotResumption, done)
 	case isComplete:
-		j.expectMessage(ruleSnapshotResumption, done)
+		ck.expectMessage(ruleSnapshotResumption, done)
 		commit = meta.Index
 		if !b.holds(meta.Index, meta.Term) { // a log that matches the snapshot is kept (Figure 13, rule 6)
 			last = meta.Index
 		}
 	default:
 		next := raft.Message{Type: raft.SnapshotReply, To: m.From, Term: m.Term, Meta: meta, Chunk: needed}
-		j.expectMessage(ruleSnapshotResumption, next)
+		ck.expectMessage(ruleSnapshotResumption, next)
 	}
-	if stages := hasEffect[replica.Stage](j.effects); stages && !takes {
-		j.fail(ruleSnapshotResumption, "took chunk %d of the snapshot of entry %d, although chunk %d was due",
+	if stages := hasEffect[replica.Stage](ck.effects); stages && !takes {
+		ck.fail(ruleSnapshotResumption, "took chunk %d of the snapshot of entry %d, although chunk %d was due",
 			m.Chunk, meta.Index, due)
 	} else if takes && !stages {
-		j.fail(ruleSnapshotResumption, "did not take chunk %d of the snapshot of entry %d, which was due",
+		ck.fail(ruleSnapshotResumption, "did not take chunk %d of the snapshot of entry %d, which was due",
 			m.Chunk, meta.Index)
 	}
-	j.checkLog(ruleSnapshotResumption, last, commit)
+	ck.checkLog(ruleSnapshotResumption, last, commit)
 }
 
 // hasEffect reports whether effects contains an effect of type T.

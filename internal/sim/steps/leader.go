@@ -10,10 +10,10 @@ import (
 )
 
 // This file holds the design rules for a leader: when it steps down, commits, promotes learners and transfers
-// its leadership. The Judge keeps its own model of the leader in the leadership struct.
+// its leadership. The Checker keeps its own model of the leader in the leadership struct.
 //
-// The Judge cannot see the order of events within a step. If the leader's state depends on that order, the
-// Judge discards the model, and skips the checks that need it for the rest of the term.
+// The Checker cannot see the order of events within a step. If the leader's state depends on that order, the
+// Checker discards the model, and skips the checks that need it for the rest of the term.
 
 const (
 	// Once per election timeout a leader checks that it has heard from a majority, and steps down if
@@ -39,7 +39,7 @@ const (
 	ruleTransfer = "D48"
 )
 
-// leadership is the Judge's model of a leader's state. It lasts for one term.
+// leadership is the Checker's model of a leader's state. It lasts for one term.
 type leadership struct {
 	peers                          []*peer       // by ascending ID
 	nextHeartbeat, nextQuorumCheck time.Duration // next heartbeat and next quorum check, on Raft's clock
@@ -56,22 +56,22 @@ type leadership struct {
 }
 
 // checkLeader checks a server that is the leader before or after the step.
-func (j *Judge) checkLeader() {
-	b, a := j.before, j.after
+func (ck *Checker) checkLeader() {
+	b, a := ck.before, ck.after
 	stayed := b.Role == raft.Leader && a.Role == raft.Leader && a.Term == b.Term
 	if !stayed {
-		if j.lead != nil && j.ticked && !j.batched {
-			j.checkStepDown()
+		if ck.lead != nil && ck.ticked && !ck.batched {
+			ck.checkStepDown()
 		}
-		j.lead = nil
+		ck.lead = nil
 		if a.Role == raft.Leader {
-			j.becomeLeader()
+			ck.becomeLeader()
 		}
 	}
-	if j.lead != nil && j.isLeadershipInDoubt(stayed) {
-		j.lead = nil // discard the model, and skip its checks for the rest of the term
+	if ck.lead != nil && ck.isLeadershipInDoubt(stayed) {
+		ck.lead = nil // discard the model, and skip its checks for the rest of the term
 	}
-	l := j.lead
+	l := ck.lead
 	if l == nil {
 		return
 	}
@@ -80,46 +80,46 @@ func (j *Judge) checkLeader() {
 	l.needsStatusCheck = false
 	l.gotReply = false
 	l.delivered = 0
-	for i := 0; stayed && i < len(j.inputs); i++ {
-		j.handleLeaderInput(&j.inputs[i])
+	for i := 0; stayed && i < len(ck.inputs); i++ {
+		ck.handleLeaderInput(&ck.inputs[i])
 	}
 	if a.ConfigurationIndex != b.ConfigurationIndex {
-		j.updatePeers(a.ConfigurationIndex, probing)
-		j.checkPromotion()
-		j.checkLiveMajority()
+		ck.updatePeers(a.ConfigurationIndex, probing)
+		ck.checkPromotion()
+		ck.checkLiveMajority()
 	} else if l.mayCommit && a.Commit < a.LastIndex {
-		j.checkCommit()
+		ck.checkCommit()
 	}
-	j.checkTransfer()
-	j.checkRounds()
-	j.checkSends()
+	ck.checkTransfer()
+	ck.checkRounds()
+	ck.checkSends()
 }
 
-// becomeLeader creates the Judge's model of a newly elected leader. A new leader optimistically assumes that every
+// becomeLeader creates the Checker's model of a newly elected leader. A new leader optimistically assumes that every
 // peer already has all the entries that the leader had at the election, so the model assumes that too.
-func (j *Judge) becomeLeader() {
-	j.lead = &leadership{
-		nextHeartbeat: j.raftClock + j.cfg.HeartbeatInterval, nextQuorumCheck: j.raftClock + j.cfg.ElectionTimeout,
-		readRounds: readRounds{first: j.before.Round, confirmed: exactly(j.before.Round), leaseEnd: exactly(j.clock)},
+func (ck *Checker) becomeLeader() {
+	ck.lead = &leadership{
+		nextHeartbeat: ck.raftClock + ck.cfg.HeartbeatInterval, nextQuorumCheck: ck.raftClock + ck.cfg.ElectionTimeout,
+		readRounds: readRounds{first: ck.before.Round, confirmed: exactly(ck.before.Round), leaseEnd: exactly(ck.clock)},
 	}
-	j.updatePeers(j.before.LastIndex, replicating)
+	ck.updatePeers(ck.before.LastIndex, replicating)
 }
 
-// isLeadershipInDoubt reports whether the Judge is unable to predict the leader's state after this step. That
-// happens if the state depends on the order of events within the step, which the Judge cannot see.
+// isLeadershipInDoubt reports whether the Checker is unable to predict the leader's state after this step. That
+// happens if the state depends on the order of events within the step, which the Checker cannot see.
 //
 // stayed is true if the server was the leader of the same term before and after the step.
-func (j *Judge) isLeadershipInDoubt(stayed bool) bool {
-	b, a, l := j.before, j.after, j.lead
+func (ck *Checker) isLeadershipInDoubt(stayed bool) bool {
+	b, a, l := ck.before, ck.after, ck.lead
 	reconfigured := a.ConfigurationIndex != b.ConfigurationIndex
 	passing := func(p *peer) bool { return p.isStreaming() || p.removalIndex > 0 }
-	if j.leaderChanged {
+	if ck.leaderChanged {
 		compacted := a.base.Index != b.base.Index
 		if reconfigured || compacted || slices.ContainsFunc(l.peers, passing) {
 			return true
 		}
 	}
-	if !j.batched {
+	if !ck.batched {
 		return false
 	}
 	transfers := func(in Input) bool {
@@ -132,25 +132,25 @@ func (j *Judge) isLeadershipInDoubt(stayed bool) bool {
 	}
 	learns := func(s raft.Server) bool { return s.Learner }
 	switch {
-	case j.ticked && a.LastIndex > b.LastIndex && slices.ContainsFunc(b.Configuration.Servers, learns):
+	case ck.ticked && a.LastIndex > b.LastIndex && slices.ContainsFunc(b.Configuration.Servers, learns):
 		return true // a learner's catch-up round may have begun before or after the append
-	case !stayed && j.ticked, !stayed && j.disk.rewritten:
+	case !stayed && ck.ticked, !stayed && ck.disk.rewritten:
 		return true // the time of the election, or the log at that time, is unknown
-	case !stayed && a.termAt(b.LastIndex+1) != a.Term, !stayed && slices.ContainsFunc(j.inputs, early):
+	case !stayed && a.termAt(b.LastIndex+1) != a.Term, !stayed && slices.ContainsFunc(ck.inputs, early):
 		return true // entries or replies may have arrived before or after the election
-	case reconfigured && j.ticked, reconfigured && slices.ContainsFunc(j.inputs, stranger):
+	case reconfigured && ck.ticked, reconfigured && slices.ContainsFunc(ck.inputs, stranger):
 		return true // the tick or the message may have preceded the membership change
 	default:
-		return j.ticked && slices.ContainsFunc(j.inputs, transfers)
+		return ck.ticked && slices.ContainsFunc(ck.inputs, transfers)
 	}
 }
 
 // handleLeaderInput applies one input to the model of the leader.
-func (j *Judge) handleLeaderInput(in *Input) {
-	l := j.lead
+func (ck *Checker) handleLeaderInput(in *Input) {
+	l := ck.lead
 	switch r := in.Input.(type) {
 	case replica.Tick:
-		j.checkLeaderTick()
+		ck.checkLeaderTick()
 	case replica.Persisted:
 		l.mayCommit = true
 	case replica.Request:
@@ -163,41 +163,43 @@ func (j *Judge) handleLeaderInput(in *Input) {
 			l.readPending = true
 		}
 		if m := in.Message; hasType(m, raft.AppendReply, raft.SnapshotReply) {
-			j.handlePeerReply(m, in.raftClock)
+			ck.handlePeerReply(m, in.raftClock)
 		}
 	}
 }
 
 // checkLeaderTick checks a tick after which the server is still the leader.
-func (j *Judge) checkLeaderTick() {
-	b, l := j.before, j.lead
-	if j.raftClock >= l.nextQuorumCheck {
-		l.nextQuorumCheck = j.raftClock + j.cfg.ElectionTimeout
+func (ck *Checker) checkLeaderTick() {
+	b, l := ck.before, ck.lead
+	if ck.raftClock >= l.nextQuorumCheck {
+		l.nextQuorumCheck = ck.raftClock + ck.cfg.ElectionTimeout
 		l.needsStatusCheck = true
-		if !j.hearsMajority() {
-			j.fail(ruleQuorumCheck,
+		if !ck.hearsMajority() {
+			ck.fail(ruleQuorumCheck,
 				"went on leading term %d, although it had heard no majority for an election timeout", b.Term)
 		}
 	}
-	if j.raftClock >= l.nextHeartbeat {
-		l.nextHeartbeat = j.raftClock + j.cfg.HeartbeatInterval
+	if ck.raftClock >= l.nextHeartbeat {
+		l.nextHeartbeat = ck.raftClock + ck.cfg.HeartbeatInterval
 		l.heartbeatDue = true
 		l.due = true
 	}
-	if waited := j.diskWait().least; !j.batched && waited > diskTimeouts*j.cfg.ElectionTimeout {
-		j.fail(ruleStalledDisk, "went on leading term %d, although it had waited %v for its disk", b.Term, waited)
+	if waited := ck.diskWait().least; !ck.batched && waited > diskTimeouts*ck.cfg.ElectionTimeout {
+		ck.fail(ruleStalledDisk, "went on leading term %d, although it had waited %v for its disk", b.Term, waited)
 	}
-	if isRemoved(b) && j.after.ConfigurationIndex == b.ConfigurationIndex { // promoting a learner delays the step-down
-		j.fail(ruleStepDownAfterRemoval, "went on leading term %d after its removal was committed", b.Term)
+	if isRemoved(b) && ck.after.ConfigurationIndex == b.ConfigurationIndex { // promoting a learner delays the step-down
+		ck.fail(ruleStepDownAfterRemoval, "went on leading term %d after its removal was committed", b.Term)
 	}
-	j.advanceLearners()
+	ck.advanceLearners()
 }
 
-func (j *Judge) heardRecently(p *peer) bool { return j.raftClock < p.heardAt+j.cfg.ElectionTimeout }
+func (ck *Checker) heardRecently(p *peer) bool {
+	return ck.raftClock < p.heardAt+ck.cfg.ElectionTimeout
+}
 
-func (j *Judge) hearsMajority() bool {
-	return hasMajorityOf(&j.before.Configuration, func(id raft.ID) bool {
-		return id == j.cfg.ID || j.heardRecently(j.lead.peer(id))
+func (ck *Checker) hearsMajority() bool {
+	return hasMajorityOf(&ck.before.Configuration, func(id raft.ID) bool {
+		return id == ck.cfg.ID || ck.heardRecently(ck.lead.peer(id))
 	})
 }
 
@@ -208,24 +210,24 @@ func isRemoved(v *view) bool {
 }
 
 // checkStepDown checks that a leader had a reason to step down at a tick.
-func (j *Judge) checkStepDown() {
-	b := j.before
+func (ck *Checker) checkStepDown() {
+	b := ck.before
 	switch {
-	case !j.hearsMajority() || j.diskWait().most > diskTimeouts*j.cfg.ElectionTimeout:
+	case !ck.hearsMajority() || ck.diskWait().most > diskTimeouts*ck.cfg.ElectionTimeout:
 	case !isRemoved(b):
-		j.fail(ruleStepDownReasons, "stepped down in term %d, although it heard a majority and its disk worked", b.Term)
+		ck.fail(ruleStepDownReasons, "stepped down in term %d, although it heard a majority and its disk worked", b.Term)
 	default:
 		to := raft.None
-		if m := j.sentTimeoutNow(); m != nil {
+		if m := ck.sentTimeoutNow(); m != nil {
 			to = m.To
 		}
-		j.checkSuccessor(to)
+		ck.checkSuccessor(to)
 	}
 }
 
 // sentTimeoutNow returns the TimeoutNow sent in the step, or nil.
-func (j *Judge) sentTimeoutNow() *raft.Message {
-	for _, m := range j.sent {
+func (ck *Checker) sentTimeoutNow() *raft.Message {
+	for _, m := range ck.sent {
 		if m.Type == raft.TimeoutNow {
 			return m
 		}
@@ -235,20 +237,20 @@ func (j *Judge) sentTimeoutNow() *raft.Message {
 
 // checkSuccessor checks that the leader picked the right server to take over from it (see ruleSuccessor).
 // "to" is the server that it picked, or raft.None if it picked nobody.
-func (j *Judge) checkSuccessor(to raft.ID) {
-	fit := func(p *peer) bool { return p != nil && isVoter(&j.before.Configuration, p.id) && j.heardRecently(p) }
-	chosen := j.lead.peer(to)
+func (ck *Checker) checkSuccessor(to raft.ID) {
+	fit := func(p *peer) bool { return p != nil && isVoter(&ck.before.Configuration, p.id) && ck.heardRecently(p) }
+	chosen := ck.lead.peer(to)
 	if to != raft.None && !fit(chosen) {
-		j.fail(ruleSuccessor, "chose %s to take over, which does not vote or was not heard lately", to)
+		ck.fail(ruleSuccessor, "chose %s to take over, which does not vote or was not heard lately", to)
 		return
 	}
-	for _, p := range j.lead.peers {
+	for _, p := range ck.lead.peers {
 		switch {
 		case !fit(p):
 		case chosen == nil:
-			j.fail(ruleSuccessor, "chose nobody to take over, although it heard %s", p.id)
+			ck.fail(ruleSuccessor, "chose nobody to take over, although it heard %s", p.id)
 		case p.match > chosen.match:
-			j.fail(ruleSuccessor, "chose %s to take over, which has entry %d, and not %s, which has entry %d",
+			ck.fail(ruleSuccessor, "chose %s to take over, which has entry %d, and not %s, which has entry %d",
 				to, chosen.match, p.id, p.match)
 		}
 	}
@@ -256,30 +258,30 @@ func (j *Judge) checkSuccessor(to raft.ID) {
 
 // checkTransfer checks the timing of a leadership transfer. TimeoutNow must go out as soon as the successor
 // has the whole log, and the leader must give up after one election timeout.
-func (j *Judge) checkTransfer() {
-	b, a, l := j.before, j.after, j.lead
+func (ck *Checker) checkTransfer() {
+	b, a, l := ck.before, ck.after, ck.lead
 	if b.Transferring != raft.None && a.Term == b.Term {
-		over := j.ticked && j.raftClock >= l.transferDeadline
+		over := ck.ticked && ck.raftClock >= l.transferDeadline
 		if goesOn := a.Transferring == b.Transferring; goesOn && over {
-			j.fail(ruleTransfer, "still hands over to %s after an election timeout", b.Transferring)
+			ck.fail(ruleTransfer, "still hands over to %s after an election timeout", b.Transferring)
 		} else if !goesOn && !over {
-			j.fail(ruleTransfer, "gave up handing over to %s %v too early",
-				b.Transferring, l.transferDeadline-j.raftClock)
+			ck.fail(ruleTransfer, "gave up handing over to %s %v too early",
+				b.Transferring, l.transferDeadline-ck.raftClock)
 		}
 	} else {
-		l.transferDeadline, l.transferSent = j.raftClock+j.cfg.ElectionTimeout, false
+		l.transferDeadline, l.transferSent = ck.raftClock+ck.cfg.ElectionTimeout, false
 	}
-	to, sent := l.peer(a.Transferring), j.sentTimeoutNow()
+	to, sent := l.peer(a.Transferring), ck.sentTimeoutNow()
 	switch due := to != nil && !l.transferSent && to.match >= a.LastIndex; {
 	case due && (sent == nil || sent.To != to.id):
-		j.fail(ruleTransfer, "did not ask %s to take over, which has its whole log", to.id)
+		ck.fail(ruleTransfer, "did not ask %s to take over, which has its whole log", to.id)
 	case due:
 		l.transferSent, l.leaseForfeited = true, true
 	case sent != nil && to != nil && sent.To == to.id && to.match < a.LastIndex:
-		j.fail(ruleTransfer, "asked %s to take over before it had the whole log: it had acknowledged entry %d of %d",
+		ck.fail(ruleTransfer, "asked %s to take over before it had the whole log: it had acknowledged entry %d of %d",
 			to.id, to.match, a.LastIndex)
 	case sent != nil:
-		j.fail(ruleTransfer, "asked %s to take over, although no transfer was ready for that", sent.To)
+		ck.fail(ruleTransfer, "asked %s to take over, although no transfer was ready for that", sent.To)
 	}
 }
 
@@ -289,62 +291,62 @@ func (j *Judge) checkTransfer() {
 // If the round took at most an election timeout, the leader must promote the learner. The exception is a
 // leader that cannot start a membership change at this point, for example during a leadership transfer. A
 // learner that is not promoted starts a new round.
-func (j *Judge) advanceLearners() {
-	b, a := j.before, j.after
+func (ck *Checker) advanceLearners() {
+	b, a := ck.before, ck.after
 	for _, s := range b.Configuration.Servers {
-		p := j.lead.peer(s.ID)
+		p := ck.lead.peer(s.ID)
 		if !s.Learner || p == nil || p.match < p.catchUpTo || p.heardAt < p.catchUpSince {
 			continue
 		}
-		p.ready = j.raftClock-p.catchUpSince <= j.cfg.ElectionTimeout
+		p.ready = ck.raftClock-p.catchUpSince <= ck.cfg.ElectionTimeout
 		if p.ready && isVoter(&a.Configuration, s.ID) {
 			return
 		}
 		if p.ready && b.mayChange() && b.Transferring == raft.None {
-			j.fail(ruleLearnerPromotion, "left %s a learner, although it had caught up within %s",
-				s.ID, textfmt.Duration(j.raftClock-p.catchUpSince))
+			ck.fail(ruleLearnerPromotion, "left %s a learner, although it had caught up within %s",
+				s.ID, textfmt.Duration(ck.raftClock-p.catchUpSince))
 		}
 		p.catchUpTo = b.LastIndex
-		p.catchUpSince = j.raftClock
+		p.catchUpSince = ck.raftClock
 		p.ready = false
 	}
 }
 
 // checkPromotion checks that every promoted learner had caught up.
-func (j *Judge) checkPromotion() {
-	for _, s := range j.before.Configuration.Servers {
-		promoted := s.Learner && isVoter(&j.after.Configuration, s.ID)
-		if p := j.lead.peer(s.ID); promoted && p != nil && !p.ready {
-			j.fail(ruleLearnerPromotion, "made %s a voter, which had not caught up: it has entry %d of %d",
-				s.ID, p.match, j.before.LastIndex)
+func (ck *Checker) checkPromotion() {
+	for _, s := range ck.before.Configuration.Servers {
+		promoted := s.Learner && isVoter(&ck.after.Configuration, s.ID)
+		if p := ck.lead.peer(s.ID); promoted && p != nil && !p.ready {
+			ck.fail(ruleLearnerPromotion, "made %s a voter, which had not caught up: it has entry %d of %d",
+				s.ID, p.match, ck.before.LastIndex)
 		}
 	}
 }
 
 // checkLiveMajority checks that a leader that has removed a voter hears a majority of the remaining voters. The leader
 // may wait an election timeout for their answers, and then for its next tick.
-func (j *Judge) checkLiveMajority() {
-	remaining := &j.after.Configuration
+func (ck *Checker) checkLiveMajority() {
+	remaining := &ck.after.Configuration
 	isLive := func(id raft.ID) bool {
-		return id == j.cfg.ID || j.raftClock-j.lead.peer(id).heardAt <= j.cfg.ElectionTimeout+j.elapsed
+		return id == ck.cfg.ID || ck.raftClock-ck.lead.peer(id).heardAt <= ck.cfg.ElectionTimeout+ck.elapsed
 	}
-	if remaining.Voters() < j.before.Configuration.Voters() && !hasMajorityOf(remaining, isLive) {
-		j.fail(ruleMemberChanges, "changed the members to %s, of which it hears no majority", remaining)
+	if remaining.Voters() < ck.before.Configuration.Voters() && !hasMajorityOf(remaining, isLive) {
+		ck.fail(ruleMemberChanges, "changed the members to %s, of which it hears no majority", remaining)
 	}
 }
 
 // checkCommit checks that the leader has committed as far as it can. The leader must commit an entry of its own term as
 // soon as a majority has the entry on disk.
-func (j *Judge) checkCommit() {
-	a := j.after
+func (ck *Checker) checkCommit() {
+	a := ck.after
 	held := quorumValue(&a.Configuration, func(id raft.ID) uint64 {
 		if id == a.ID {
 			return a.Stable
 		}
-		return j.lead.peer(id).match
+		return ck.lead.peer(id).match
 	})
 	if held > a.Commit && a.termAt(held) == a.Term {
-		j.fail(ruleCommitSchedule, "has committed entry %d, although a majority has acknowledged entry %d",
+		ck.fail(ruleCommitSchedule, "has committed entry %d, although a majority has acknowledged entry %d",
 			a.Commit, held)
 	}
 }

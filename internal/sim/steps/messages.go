@@ -14,7 +14,7 @@ import (
 // A server performs no redundant I/O: every message and write is required by some rule.
 const ruleNoRedundantIO = "D44"
 
-// owedMessage is a message that the server must send, according to the Judge, but has not sent yet. It is
+// owedMessage is a message that the server must send, according to the Checker, but has not sent yet. It is
 // either a vote request (possibly for a pre-vote) or a reply to a Raft message. Even a leader can owe a
 // reply, for example the refusal of a pre-vote.
 type owedMessage struct {
@@ -36,69 +36,69 @@ func (o *owedMessage) isCoveredBy(m *raft.Message) bool {
 //
 // A message may depend on state that the server is still writing, such as a vote. It therefore becomes due
 // only once all writes issued so far are durable. The exception is a pre-vote request, which is due at once.
-func (j *Judge) expectMessage(rule string, m raft.Message) {
+func (ck *Checker) expectMessage(rule string, m raft.Message) {
 	o := owedMessage{Message: m, rule: rule}
 	if m.Type != raft.PreVote {
-		o.token = j.disk.issuedToken
+		o.token = ck.disk.issuedToken
 	}
-	j.owed = append(j.owed, o)
+	ck.owed = append(ck.owed, o)
 }
 
-// checkExpectedMessages compares the messages that the server sent with those that the Judge expects (j.owed).
+// checkExpectedMessages compares the messages that the server sent with those that the Checker expects (ck.owed).
 // None may be missing, and there may be no extra ones. An expected message is not missing while it still has to
 // wait for a disk write.
 //
 // Append, Snapshot and TimeoutNow messages are left to checkLeader.
-func (j *Judge) checkExpectedMessages() {
-	due := func(o *owedMessage) bool { return o.token <= j.disk.durableToken }
+func (ck *Checker) checkExpectedMessages() {
+	due := func(o *owedMessage) bool { return o.token <= ck.disk.durableToken }
 	var stray *raft.Message
-	for _, m := range j.sent {
+	for _, m := range ck.sent {
 		if m.Type == raft.Append || m.Type == raft.Snapshot || m.Type == raft.TimeoutNow {
 			continue // checked by checkLeader
 		}
 		i := 0
-		for i < len(j.owed) && !(due(&j.owed[i]) && sameMessage(&j.owed[i].Message, m)) {
+		for i < len(ck.owed) && !(due(&ck.owed[i]) && sameMessage(&ck.owed[i].Message, m)) {
 			i++
 		}
-		if i < len(j.owed) {
-			j.owed = slices.Delete(j.owed, i, i+1)
+		if i < len(ck.owed) {
+			ck.owed = slices.Delete(ck.owed, i, i+1)
 		} else {
 			stray = m
 		}
 	}
-	for i := len(j.owed) - 1; i >= 0; i-- {
-		switch o := &j.owed[i]; {
+	for i := len(ck.owed) - 1; i >= 0; i-- {
+		switch o := &ck.owed[i]; {
 		case o.optional:
-			j.owed = slices.Delete(j.owed, i, i+1)
+			ck.owed = slices.Delete(ck.owed, i, i+1)
 		case !due(o):
-		case slices.ContainsFunc(j.sent, o.isCoveredBy):
-			j.owed = slices.Delete(j.owed, i, i+1)
+		case slices.ContainsFunc(ck.sent, o.isCoveredBy):
+			ck.owed = slices.Delete(ck.owed, i, i+1)
 		case stray == nil || stray.To != o.To:
-			j.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
+			ck.fail(o.rule, "did not send %s %s", o.To, describe(&o.Message))
 		case o.rule == ruleLeaderStickiness && stray.Type == raft.PreVoteReply && !stray.Refused:
-			j.fail(o.rule, "granted %s a pre-vote, although it had to assume that a leader was alive", o.To)
+			ck.fail(o.rule, "granted %s a pre-vote, although it had to assume that a leader was alive", o.To)
 		default:
-			j.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
+			ck.fail(o.rule, "sent %s %s instead of %s", o.To, describe(stray), describe(&o.Message))
 		}
 	}
-	// If the server handled several inputs at once, the Judge could not predict its replies, so an unexpected
+	// If the server handled several inputs at once, the Checker could not predict its replies, so an unexpected
 	// message is no violation.
-	if stray == nil || j.batched {
+	if stray == nil || ck.batched {
 		return
 	}
 	// An unexpected message is also fine if this step's input was the completion of a disk write. Suppose that an
-	// earlier step had several inputs, so that the Judge could not predict the replies. If one of those replies
+	// earlier step had several inputs, so that the Checker could not predict the replies. If one of those replies
 	// had to wait for this write, the server sends it only now.
-	if _, persisted := j.inputs[0].Input.(replica.Persisted); persisted {
+	if _, persisted := ck.inputs[0].Input.(replica.Persisted); persisted {
 		return
 	}
 
 	mistake := "a message that was not due"
 	isEarlyReply := stray.Type == raft.AppendReply && !stray.Refused && stray.Match == 0 // see expectEarlyReply
-	if isEarlyReply && j.diskWait().most < j.cfg.HeartbeatInterval {
+	if isEarlyReply && ck.diskWait().most < ck.cfg.HeartbeatInterval {
 		mistake = "the early reply of a follower whose disk lags, although its disk kept up"
 	}
-	j.fail(ruleNoRedundantIO, "sent %s %s: it sent %s after %s", stray.To, mistake, describe(stray), j.describeInput())
+	ck.fail(ruleNoRedundantIO, "sent %s %s: it sent %s after %s", stray.To, mistake, describe(stray), ck.describeInput())
 }
 
 // sameMessage reports whether two messages agree in the fields that the rules predict. It compares their

@@ -40,7 +40,7 @@ const (
 	streaming   = "snapshot"
 )
 
-// peer is the Judge's model of what a leader knows about one other server, such as how much of the log it
+// peer is the Checker's model of what a leader knows about one other server, such as how much of the log it
 // has.
 type peer struct {
 	id           raft.ID
@@ -62,7 +62,7 @@ type peer struct {
 	catchUpSince time.Duration
 	ready        bool // its latest catch-up round was fast enough for promotion
 
-	// probes is how many empty Appends the Judge expects the leader to send to this peer now. The leader uses
+	// probes is how many empty Appends the Checker expects the leader to send to this peer now. The leader uses
 	// them to find out where the two logs match.
 	probes int
 	// chunks lists the snapshot chunks that the leader now owes this peer.
@@ -92,19 +92,19 @@ func (l *leadership) peer(id raft.ID) *peer {
 	return nil
 }
 
-// updatePeers updates the Judge's list of peers to match the leader's configuration, after an election or a
+// updatePeers updates the Checker's list of peers to match the leader's configuration, after an election or a
 // membership change.
 //
 // index is where in the log that happened: the leader's last entry at the election, or the entry that changed
 // the members. The leader starts to send each new peer the entries after it. state is the initial state of each
 // new peer, such as probing or replicating.
-func (j *Judge) updatePeers(index uint64, state string) {
-	l, c := j.lead, &j.after.Configuration
+func (ck *Checker) updatePeers(index uint64, state string) {
+	l, c := ck.lead, &ck.after.Configuration
 	for _, s := range c.Servers {
-		if s.ID != j.cfg.ID && l.peer(s.ID) == nil {
+		if s.ID != ck.cfg.ID && l.peer(s.ID) == nil {
 			l.peers = append(l.peers, &peer{
-				id: s.ID, state: state, next: index + 1, heardAt: j.raftClock, catchUpTo: index,
-				catchUpSince: j.raftClock,
+				id: s.ID, state: state, next: index + 1, heardAt: ck.raftClock, catchUpTo: index,
+				catchUpSince: ck.raftClock,
 			})
 		}
 	}
@@ -120,11 +120,11 @@ func (j *Judge) updatePeers(index uint64, state string) {
 	}
 }
 
-// handlePeerReply updates the Judge's record of a follower's replication progress, after the leader has
+// handlePeerReply updates the Checker's record of a follower's replication progress, after the leader has
 // received an AppendReply or a SnapshotReply from that follower. "now" is the time at which the reply arrived,
 // on Raft's clock.
-func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
-	l, b := j.lead, j.before
+func (ck *Checker) handlePeerReply(m *raft.Message, now time.Duration) {
+	l, b := ck.lead, ck.before
 	p := l.peer(m.From)
 	if p == nil || m.Term != b.Term {
 		l.needsStatusCheck = true
@@ -149,7 +149,7 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 		l.stale = true
 	}
 	if m.Refused {
-		j.handleRejection(p, m)
+		ck.handleRejection(p, m)
 		return
 	}
 	l.mayCommit = true
@@ -164,7 +164,7 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 			if p.match >= p.chunk.snapshot {
 				l.delivered++
 			}
-			j.predictSnapshotRelease(now)
+			ck.predictSnapshotRelease(now)
 		}
 		if p.match >= b.Applied {
 			p.chunk = chunk{}
@@ -173,15 +173,15 @@ func (j *Judge) handlePeerReply(m *raft.Message, now time.Duration) {
 }
 
 // handleRejection moves the peer's next index back, unless the refusal is stale.
-func (j *Judge) handleRejection(p *peer, m *raft.Message) {
+func (ck *Checker) handleRejection(p *peer, m *raft.Message) {
 	answersOldProbe := p.state == probing && m.Match != p.next-1
 	if p.isStreaming() || m.Match <= p.match || answersOldProbe {
 		return
 	}
-	hint, _ := j.before.lastPossibleMatch(m.Index, m.LogTerm)
+	hint, _ := ck.before.lastPossibleMatch(m.Index, m.LogTerm)
 	next := max(hint, p.match) + 1
 	isNewProbe := p.state != probing || next != p.next
-	if isNewProbe && next > j.before.base.Index {
+	if isNewProbe && next > ck.before.base.Index {
 		p.probes++
 	}
 	p.next = next
@@ -197,95 +197,95 @@ func (p *peer) expectChunk(c chunk, now time.Duration) {
 }
 
 // predictSnapshotRelease predicts whether the leader releases the snapshot that it has been sending, and updates
-// the Judge's model to match. The leader keeps the snapshot only while some peer is still receiving it. A peer
+// the Checker's model to match. The leader keeps the snapshot only while some peer is still receiving it. A peer
 // that has been silent for too long (see idleTimeouts) no longer counts.
-func (j *Judge) predictSnapshotRelease(now time.Duration) {
-	l := j.lead
+func (ck *Checker) predictSnapshotRelease(now time.Duration) {
+	l := ck.lead
 	if !slices.ContainsFunc(l.peers, func(p *peer) bool {
-		return p.isStreaming() && p.chunk.snapshot == l.snapshot && now < p.heardAt+idleTimeouts*j.cfg.ElectionTimeout
+		return p.isStreaming() && p.chunk.snapshot == l.snapshot && now < p.heardAt+idleTimeouts*ck.cfg.ElectionTimeout
 	}) {
 		l.snapshot = 0
 	}
 }
 
 // predictSnapshotChunk works out which snapshot chunk, if any, the leader has to send to p now, and adds it to the
-// chunks that the Judge expects.
-func (j *Judge) predictSnapshotChunk(p *peer) {
-	l, b := j.lead, j.before
+// chunks that the Checker expects.
+func (ck *Checker) predictSnapshotChunk(p *peer) {
+	l, b := ck.lead, ck.before
 	switch {
-	case !j.heardRecently(p):
+	case !ck.heardRecently(p):
 		// The leader sends no chunks to a silent peer.
 	case l.snapshot < max(1, b.base.Index):
 		// All peers share one snapshot. The leader has none, or has compacted its log past it, so it takes a
 		// new one and sends the first chunk.
 		l.snapshot = b.Applied
-		p.expectChunk(chunk{l.snapshot, 0}, j.raftClock)
+		p.expectChunk(chunk{l.snapshot, 0}, ck.raftClock)
 	case p.chunk.snapshot != l.snapshot:
 		// p has not started on the current snapshot, so it gets the first chunk.
-		p.expectChunk(chunk{l.snapshot, 0}, j.raftClock)
-	case p.heardAt >= p.chunkAt+j.cfg.ElectionTimeout:
+		p.expectChunk(chunk{l.snapshot, 0}, ck.raftClock)
+	case p.heardAt >= p.chunkAt+ck.cfg.ElectionTimeout:
 		// p has answered only heartbeats for too long, so the leader repeats the chunk that p needs.
-		p.expectChunk(chunk{l.snapshot, p.neededChunk}, j.raftClock)
+		p.expectChunk(chunk{l.snapshot, p.neededChunk}, ck.raftClock)
 	}
 }
 
 // checkSends checks the Appends and snapshot chunks that a leader sends in a step.
-func (j *Judge) checkSends() {
-	l, a := j.lead, j.after
-	heartbeat := l.heartbeatDue || a.Round > j.before.Round
-	for _, m := range j.sent {
+func (ck *Checker) checkSends() {
+	l, a := ck.lead, ck.after
+	heartbeat := l.heartbeatDue || a.Round > ck.before.Round
+	for _, m := range ck.sent {
 		if hasType(m, raft.Append, raft.Snapshot) && l.peer(m.To) == nil {
-			j.fail(ruleNoRedundantIO, "sent %s %s, although it is no member", m.To, describe(m))
+			ck.fail(ruleNoRedundantIO, "sent %s %s, although it is no member", m.To, describe(m))
 		}
 	}
 	for _, p := range l.peers {
-		if p.next <= j.before.base.Index && !p.isStreaming() {
+		if p.next <= ck.before.base.Index && !p.isStreaming() {
 			p.setState(streaming)
 			p.chunk = chunk{}
-			j.predictSnapshotChunk(p)
+			ck.predictSnapshotChunk(p)
 		} else if heartbeat && p.isStreaming() {
-			j.predictSnapshotChunk(p)
+			ck.predictSnapshotChunk(p)
 		}
-		j.checkSendsTo(p, heartbeat)
+		ck.checkSendsTo(p, heartbeat)
 	}
 	if heartbeat {
 		l.peers = slices.DeleteFunc(l.peers, func(p *peer) bool {
 			return p.removalIndex > 0 && p.removalIndex <= a.Commit
 		})
-		j.predictSnapshotRelease(j.raftClock)
+		ck.predictSnapshotRelease(ck.raftClock)
 	}
 	if a.Sending != l.snapshot && l.snapshot == 0 {
-		j.fail(ruleSizeLimits, "keeps the snapshot of entry %d, which nobody waits for", a.Sending)
+		ck.fail(ruleSizeLimits, "keeps the snapshot of entry %d, which nobody waits for", a.Sending)
 	} else if a.Sending != l.snapshot {
-		j.fail(ruleSnapshotResumption, "gave up the snapshot of entry %d, which a follower still waits for", l.snapshot)
+		ck.fail(ruleSnapshotResumption, "gave up the snapshot of entry %d, which a follower still waits for", l.snapshot)
 	}
-	if sent := a.SnapshotsSent - j.before.SnapshotsSent; sent != l.delivered {
-		j.fail(ruleSnapshotResumption, "reports %d more snapshots as sent, but %d have arrived", sent, l.delivered)
+	if sent := a.SnapshotsSent - ck.before.SnapshotsSent; sent != l.delivered {
+		ck.fail(ruleSnapshotResumption, "reports %d more snapshots as sent, but %d have arrived", sent, l.delivered)
 	}
 	if l.needsStatusCheck {
-		j.checkPeerStatus()
+		ck.checkPeerStatus()
 	}
 }
 
 // checkSendsTo checks that the leader sent p exactly what was due in this step: snapshot chunks, probes, log
 // entries and, if heartbeat is true, a heartbeat.
-func (j *Judge) checkSendsTo(p *peer, heartbeat bool) {
-	a := j.after
+func (ck *Checker) checkSendsTo(p *peer, heartbeat bool) {
+	a := ck.after
 	p.dropChunksPastEnd()
 	empty, full := 0, 0
-	for _, m := range j.sent {
+	for _, m := range ck.sent {
 		switch {
 		case m.To != p.id:
 		case m.Type == raft.Snapshot:
-			j.checkChunkSent(p, m)
+			ck.checkChunkSent(p, m)
 		case m.Type != raft.Append:
 		case len(m.Entries) > 0:
-			j.checkAppend(p, m)
-			j.checkWindow(p, m)
+			ck.checkAppend(p, m)
+			ck.checkWindow(p, m)
 			full++
 		default:
-			if !j.batched || p.probes == 0 { // in a batched step, a probe's indexes cannot be predicted
-				j.checkAppend(p, m)
+			if !ck.batched || p.probes == 0 { // in a batched step, a probe's indexes cannot be predicted
+				ck.checkAppend(p, m)
 			}
 			empty++
 		}
@@ -295,21 +295,21 @@ func (j *Judge) checkSendsTo(p *peer, heartbeat bool) {
 		least++
 	}
 	most := least
-	if j.leaderChanged && heartbeat {
+	if ck.leaderChanged && heartbeat {
 		most = p.probes + 2
 	}
 	switch {
 	case len(p.chunks) > 0:
-		j.fail(ruleAppendSchedule, "did not send %s chunk %d of the snapshot of entry %d",
+		ck.fail(ruleAppendSchedule, "did not send %s chunk %d of the snapshot of entry %d",
 			p.id, p.chunks[0].number, p.chunks[0].snapshot)
 	case empty < p.probes:
-		j.fail(ruleAppendSchedule, "did not ask %s about entry %d at once after its refusal", p.id, p.next-1)
+		ck.fail(ruleAppendSchedule, "did not ask %s about entry %d at once after its refusal", p.id, p.next-1)
 	case empty < least:
-		j.fail(ruleHeartbeats, "sent %s no heartbeat in term %d when one was due", p.id, a.Term)
+		ck.fail(ruleHeartbeats, "sent %s no heartbeat in term %d when one was due", p.id, a.Term)
 	case empty > most:
-		j.fail(ruleNoRedundantIO, "sent %s a heartbeat that was not due", p.id)
-	case p.next <= a.LastIndex && j.freeWindow(p) > 0:
-		j.fail(ruleAppendSchedule, "did not send %s entry %d, with only %s of %d bytes in flight",
+		ck.fail(ruleNoRedundantIO, "sent %s a heartbeat that was not due", p.id)
+	case p.next <= a.LastIndex && ck.freeWindow(p) > 0:
+		ck.fail(ruleAppendSchedule, "did not send %s entry %d, with only %s of %d bytes in flight",
 			p.id, p.next, textfmt.Count(p.entries, "entry"), p.bytes)
 	}
 	p.probes = 0
@@ -322,7 +322,7 @@ func (p *peer) dropChunksPastEnd() {
 	})
 }
 
-func (j *Judge) checkChunkSent(p *peer, m *raft.Message) {
+func (ck *Checker) checkChunkSent(p *peer, m *raft.Message) {
 	switch {
 	case len(p.chunks) > 0 && p.chunks[0] == chunk{m.Meta.Index, m.Chunk}:
 		p.chunks = p.chunks[1:]
@@ -331,37 +331,37 @@ func (j *Judge) checkChunkSent(p *peer, m *raft.Message) {
 			p.dropChunksPastEnd()
 		}
 	case !p.isStreaming():
-		j.fail(ruleCompactionMargin, "sent %s a snapshot, although its log holds entry %d, which is due there",
+		ck.fail(ruleCompactionMargin, "sent %s a snapshot, although its log holds entry %d, which is due there",
 			p.id, p.next)
 	case len(p.chunks) > 0:
-		j.fail(ruleSnapshotResumption, "sent %s %s instead of chunk %d of the state at %d",
+		ck.fail(ruleSnapshotResumption, "sent %s %s instead of chunk %d of the state at %d",
 			p.id, describe(m), p.chunks[0].number, p.chunks[0].snapshot)
 	default:
-		j.fail(ruleNoRedundantIO, "sent %s %s, which was not due", p.id, describe(m))
+		ck.fail(ruleNoRedundantIO, "sent %s %s, which was not due", p.id, describe(m))
 	}
 }
 
 // checkAppend checks the fields Index, Commit and Round of an Append that the leader sent to peer p. While p is
 // receiving a snapshot, Index and Commit must be zero, because the leader does not know how far the two logs
 // match.
-func (j *Judge) checkAppend(p *peer, m *raft.Message) {
-	index, commit := p.next-1, j.after.Commit
+func (ck *Checker) checkAppend(p *peer, m *raft.Message) {
+	index, commit := p.next-1, ck.after.Commit
 	if p.isStreaming() {
 		index, commit = 0, 0
 	}
 	if m.Index != index || m.Commit != commit {
-		j.fail(ruleAppendSchedule, "sent %s an Append with the wrong previous entry or commit index: "+
+		ck.fail(ruleAppendSchedule, "sent %s an Append with the wrong previous entry or commit index: "+
 			"it sent %s, but should have gone on after entry %d with commit %d", p.id, describe(m), index, commit)
 	}
-	if m.Round != j.after.Round && !j.leaderChanged && p.probes == 0 {
-		j.fail(ruleReadSchedule, "sent %s round %d of reads in round %d", p.id, m.Round, j.after.Round)
+	if m.Round != ck.after.Round && !ck.leaderChanged && p.probes == 0 {
+		ck.fail(ruleReadSchedule, "sent %s round %d of reads in round %d", p.id, m.Round, ck.after.Round)
 	}
 }
 
 // freeWindow returns the byte budget for entries in the next Append to p. Zero or less means that the Append
 // must be empty. Any positive budget admits the first entry, even an oversized one.
-func (j *Judge) freeWindow(p *peer) int {
-	b := &j.cfg.Bounds
+func (ck *Checker) freeWindow(p *peer) int {
+	b := &ck.cfg.Bounds
 	if p.state != replicating || p.entries >= b.InflightEntries {
 		return 0
 	}
@@ -370,44 +370,44 @@ func (j *Judge) freeWindow(p *peer) int {
 
 // checkWindow checks that the Append m holds as many entries as the limits allow (see freeWindow), and no
 // more. It then records m as in flight.
-func (j *Judge) checkWindow(p *peer, m *raft.Message) {
-	room, n := j.freeWindow(p), len(m.Entries)
+func (ck *Checker) checkWindow(p *peer, m *raft.Message) {
+	room, n := ck.freeWindow(p), len(m.Entries)
 	sent := sentAppend{last: m.Index + uint64(n), entries: n, bytes: entriesSize(m.Entries)}
-	following := j.after.between(sent.last, sent.last+1)
+	following := ck.after.between(sent.last, sent.last+1)
 	switch {
 	case room <= 0:
-		j.fail(ruleSendWindow, "sent %s entries in the state %q, with %s of %d bytes in flight",
+		ck.fail(ruleSendWindow, "sent %s entries in the state %q, with %s of %d bytes in flight",
 			p.id, p.state, textfmt.Count(p.entries, "entry"), p.bytes)
 	case n > 1 && sent.bytes > room:
-		j.fail(ruleSendWindow, "sent %s %d bytes of entries at once, but had room for %d", p.id, sent.bytes, room)
-	case following != nil && sent.bytes+entriesSize(following) <= room && !j.leaderChanged:
-		j.fail(ruleNoRedundantIO, "left entry %d out of an Append to %s that had room for it", sent.last+1, p.id)
+		ck.fail(ruleSendWindow, "sent %s %d bytes of entries at once, but had room for %d", p.id, sent.bytes, room)
+	case following != nil && sent.bytes+entriesSize(following) <= room && !ck.leaderChanged:
+		ck.fail(ruleNoRedundantIO, "left entry %d out of an Append to %s that had room for it", sent.last+1, p.id)
 	}
 	p.next, p.inflight = sent.last+1, append(p.inflight, sent)
 	p.entries, p.bytes = p.entries+n, p.bytes+sent.bytes
 }
 
 // checkPeerStatus compares the peer status that the leader reports with the model.
-func (j *Judge) checkPeerStatus() {
-	reported := j.node.Peers()
-	if len(reported) != len(j.lead.peers) {
-		for _, p := range j.lead.peers {
+func (ck *Checker) checkPeerStatus() {
+	reported := ck.node.Peers()
+	if len(reported) != len(ck.lead.peers) {
+		for _, p := range ck.lead.peers {
 			isReported := slices.ContainsFunc(reported, func(s raft.PeerStatus) bool { return s.ID == p.id })
-			if !isReported && findMember(&j.after.Configuration, p.id) == nil {
-				j.fail(ruleHeartbeats, "stopped replicating to the removed server %s too early", p.id)
+			if !isReported && findMember(&ck.after.Configuration, p.id) == nil {
+				ck.fail(ruleHeartbeats, "stopped replicating to the removed server %s too early", p.id)
 			}
 		}
-		j.fail(ruleHeartbeats, "replicates to %d other servers instead of %d", len(reported), len(j.lead.peers))
+		ck.fail(ruleHeartbeats, "replicates to %d other servers instead of %d", len(reported), len(ck.lead.peers))
 		return
 	}
-	for i, p := range j.lead.peers {
-		s := findMember(&j.after.Configuration, p.id)
+	for i, p := range ck.lead.peers {
+		s := findMember(&ck.after.Configuration, p.id)
 		want := raft.PeerStatus{
 			ID: p.id, Learner: s != nil && s.Learner, State: p.state, Match: p.match, Next: p.next,
-			InflightEntries: p.entries, InflightBytes: p.bytes, Heard: j.raftClock - p.heardAt,
+			InflightEntries: p.entries, InflightBytes: p.bytes, Heard: ck.raftClock - p.heardAt,
 		}
 		if reported[i] != want {
-			j.fail(ruleAppendSchedule, "tracks the progress of %s wrongly: it reports (%s), but the replies imply (%s)",
+			ck.fail(ruleAppendSchedule, "tracks the progress of %s wrongly: it reports (%s), but the replies imply (%s)",
 				p.id, describePeer(reported[i]), describePeer(want))
 		}
 	}

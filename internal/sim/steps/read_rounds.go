@@ -28,11 +28,11 @@ const (
 	ruleReadLease = "D50"
 )
 
-// readRounds is the Judge's model of how a leader confirms that it still leads, before it answers reads. The
+// readRounds is the Checker's model of how a leader confirms that it still leads, before it answers reads. The
 // leader sends numbered rounds of heartbeats, and a round is confirmed once a majority has acknowledged it.
 //
 // If the members change during a step, the leader may have counted a majority of either the old or the new
-// members. The Judge then cannot know exactly which round is confirmed, or when the read lease ends. That is why
+// members. The Checker then cannot know exactly which round is confirmed, or when the read lease ends. That is why
 // the fields confirmed and leaseEnd are ranges.
 type readRounds struct {
 	first          uint64          // the last round begun before this term
@@ -52,42 +52,42 @@ type readRounds struct {
 // checkRounds checks the rounds of heartbeats with which a leader confirms that it still leads before it
 // answers reads. The leader must begin each round at the right time, and must claim a read lease exactly when
 // those rounds have earned it one.
-func (j *Judge) checkRounds() {
-	b, a, l := j.before, j.after, j.lead
+func (ck *Checker) checkRounds() {
+	b, a, l := ck.before, ck.after, ck.lead
 	l.stale = l.stale || a.ConfigurationIndex != b.ConfigurationIndex
 	if l.gotReply && l.stale {
-		j.updateConfirmed(b.Round)
+		ck.updateConfirmed(b.Round)
 	}
-	renews := j.cfg.Lease > 0 && l.heartbeatDue
+	renews := ck.cfg.Lease > 0 && l.heartbeatDue
 	previousDone := l.due || l.confirmed.least >= b.Round
 	l.mayBegin = a.knowsCommit() && previousDone
-	mayBeginTwo := j.leaderChanged // after a leader change, the server goes over its open reads again
-	l.readPending = l.readPending || j.leaderChanged
+	mayBeginTwo := ck.leaderChanged // after a leader change, the server goes over its open reads again
+	l.readPending = l.readPending || ck.leaderChanged
 	switch {
 	case a.Round == b.Round && renews && l.mayBegin:
-		j.fail(ruleReadLease, "sent heartbeats that do not renew its lease")
+		ck.fail(ruleReadLease, "sent heartbeats that do not renew its lease")
 	case a.Round == b.Round:
 	case !l.readPending && !renews:
-		j.fail(ruleNoRedundantIO, "began a round of reads although no read waited")
+		ck.fail(ruleNoRedundantIO, "began a round of reads although no read waited")
 	case !l.due && l.confirmed.most < b.Round:
-		j.fail(ruleReadBatching, "began round %d of reads before round %d was confirmed", a.Round, b.Round)
+		ck.fail(ruleReadBatching, "began round %d of reads before round %d was confirmed", a.Round, b.Round)
 	case a.Round < b.Round, a.Round > b.Round+1 && !mayBeginTwo:
-		j.fail(ruleReadBatching, "went from round %d of reads to round %d in one step", b.Round, a.Round)
+		ck.fail(ruleReadBatching, "went from round %d of reads to round %d in one step", b.Round, a.Round)
 	default:
 		for range a.Round - b.Round {
-			l.startedAt = append(l.startedAt, j.clock)
+			l.startedAt = append(l.startedAt, ck.clock)
 		}
-		l.due, l.readPending = false, j.leaderChanged
-		j.updateConfirmed(a.Round)
+		l.due, l.readPending = false, ck.leaderChanged
+		ck.updateConfirmed(a.Round)
 	}
 	switch {
 	case a.Lease && l.leaseForfeited:
-		j.fail(ruleReadLease, "relies on its lease after it has asked another server to take over")
-	case a.Lease && j.clock >= l.leaseEnd.most:
-		j.fail(ruleReadLease,
-			"relies on its lease, although no majority has confirmed a round that began in the last %v", j.cfg.Lease)
-	case !a.Lease && j.cfg.Lease > 0 && !l.leaseForfeited && j.clock < l.leaseEnd.least:
-		j.fail(ruleReadLease, "does not use its lease, which lasts for %v more", l.leaseEnd.least-j.clock)
+		ck.fail(ruleReadLease, "relies on its lease after it has asked another server to take over")
+	case a.Lease && ck.clock >= l.leaseEnd.most:
+		ck.fail(ruleReadLease,
+			"relies on its lease, although no majority has confirmed a round that began in the last %v", ck.cfg.Lease)
+	case !a.Lease && ck.cfg.Lease > 0 && !l.leaseForfeited && ck.clock < l.leaseEnd.least:
+		ck.fail(ruleReadLease, "does not use its lease, which lasts for %v more", l.leaseEnd.least-ck.clock)
 	}
 }
 
@@ -95,28 +95,28 @@ func (j *Judge) checkRounds() {
 // leader's read lease accordingly.
 //
 // The leader is part of that majority, and counts as having acknowledged every round up to latestBegun.
-func (j *Judge) updateConfirmed(latestBegun uint64) {
-	l := j.lead
+func (ck *Checker) updateConfirmed(latestBegun uint64) {
+	l := ck.lead
 	answered := func(id raft.ID) uint64 {
-		if id == j.cfg.ID {
+		if id == ck.cfg.ID {
 			return latestBegun
 		}
 		return max(l.first, l.peer(id).round)
 	}
-	now := quorumValue(&j.after.Configuration, answered)
+	now := quorumValue(&ck.after.Configuration, answered)
 	was := now
-	if j.before.ConfigurationIndex != j.after.ConfigurationIndex {
-		was = quorumValue(&j.before.Configuration, answered)
+	if ck.before.ConfigurationIndex != ck.after.ConfigurationIndex {
+		was = quorumValue(&ck.before.Configuration, answered)
 	}
 	l.confirmed = span[uint64]{min(was, now), max(was, now)}
 	l.stale = was != now
-	if j.cfg.Lease == 0 {
+	if ck.cfg.Lease == 0 {
 		return
 	}
 	if round := l.confirmed.least; round > l.first {
-		l.leaseEnd.least = max(l.leaseEnd.least, l.startedAt[round-l.first-1]+j.cfg.Lease)
+		l.leaseEnd.least = max(l.leaseEnd.least, l.startedAt[round-l.first-1]+ck.cfg.Lease)
 	}
 	if round := l.confirmed.most; round > l.first {
-		l.leaseEnd.most = max(l.leaseEnd.most, l.startedAt[round-l.first-1]+j.cfg.Lease)
+		l.leaseEnd.most = max(l.leaseEnd.most, l.startedAt[round-l.first-1]+ck.cfg.Lease)
 	}
 }

@@ -41,9 +41,9 @@ var indefiniteCodes = []replica.Code{
 //   - a request that was meant for an earlier incarnation of the server;
 //   - a request beyond the limit on open requests.
 //
-// If the server handled several inputs at once, the Judge cannot know how many requests were open when q
+// If the server handled several inputs at once, the Checker cannot know how many requests were open when q
 // arrived. It then does not check the limit.
-func (j *Judge) checkAdmission(q *request, a *answer) bool {
+func (ck *Checker) checkAdmission(q *request, a *answer) bool {
 	var want replica.Code
 	switch {
 	case q.fromOldIncarnation:
@@ -52,10 +52,10 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 		want = replica.Invalid
 	case q.kind == kindRead && q.consistency == replica.Stale:
 		if a == nil || a.Err != nil {
-			j.fail(ruleErrorCodes, "did not answer %s at once from its own state, although it may be stale", q)
+			ck.fail(ruleErrorCodes, "did not answer %s at once from its own state, although it may be stale", q)
 		}
 		return true
-	case !j.batched && j.before.Open >= j.cfg.Bounds.Open:
+	case !ck.batched && ck.before.Open >= ck.cfg.Bounds.Open:
 		want = replica.Overloaded
 	default:
 		return false
@@ -63,22 +63,22 @@ func (j *Judge) checkAdmission(q *request, a *answer) bool {
 
 	switch {
 	case a != nil && a.Err != nil && a.Err.Code == want:
-		j.checkDefinite(q, a.Err)
+		ck.checkDefinite(q, a.Err)
 	case q.fromOldIncarnation:
-		j.fail(ruleErrorCodes, "did not refuse %s that dates from before its restart: it may have executed that already, "+
+		ck.fail(ruleErrorCodes, "did not refuse %s that dates from before its restart: it may have executed that already, "+
 			"so the error %q was due", q, want)
 	default:
-		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, want)
+		ck.fail(ruleErrorCodes, "should have refused %s with the error %q", q, want)
 	}
 	return true
 }
 
 // requiredRefusal returns the error code with which the server must turn down the request q, instead of beginning
 // to work on it. It returns "" if no refusal is required.
-func (j *Judge) requiredRefusal(q *request) replica.Code {
-	b, a := j.before, j.after
+func (ck *Checker) requiredRefusal(q *request) replica.Code {
+	b, a := ck.before, ck.after
 	switch {
-	case j.needsUpgradedPeer(q):
+	case ck.needsUpgradedPeer(q):
 		return replica.UpgradePending
 	case a.Role != raft.Leader:
 		cannotFindLeader := a.Leader == raft.None && isNonMember(a)
@@ -93,8 +93,8 @@ func (j *Judge) requiredRefusal(q *request) replica.Code {
 		}
 	case q.kind == kindChange && a.Transferring == raft.None:
 		// This error depends on the configuration at the moment that q arrived. If the server handled several
-		// inputs at once, the Judge cannot know that configuration.
-		if !j.batched && leavesNoVoter(b, q.change) {
+		// inputs at once, the Checker cannot know that configuration.
+		if !ck.batched && leavesNoVoter(b, q.change) {
 			return replica.LastVoter
 		}
 	}
@@ -114,10 +114,10 @@ func leavesNoVoter(v *view, change *raft.Change) bool {
 // needsUpgradedPeer reports whether the request q has to be refused until another server is upgraded. Older
 // servers do not support leases, which make a key expire. So a request that uses a lease must not be sent to
 // one of them.
-func (j *Judge) needsUpgradedPeer(q *request) bool {
-	a := j.after
+func (ck *Checker) needsUpgradedPeer(q *request) bool {
+	a := ck.after
 	return q.needsLeases && slices.ContainsFunc(a.Configuration.Servers, func(s raft.Server) bool {
-		if !j.requests.lacksLeases[s.ID] || s.ID == a.ID {
+		if !ck.requests.lacksLeases[s.ID] || s.ID == a.ID {
 			return false
 		}
 		// This member runs a version without leases, so find out whether the request would reach it. If we lead,
@@ -131,58 +131,58 @@ func (j *Judge) needsUpgradedPeer(q *request) bool {
 // uncommittedBytes returns the size of the entries in the index range (after, upTo]. Use the result only for
 // comparison with the limit Bounds.UncommittedBytes: to save time, it is simply 0 in runs that could never reach
 // that limit.
-func (j *Judge) uncommittedBytes(after, upTo uint64) int {
+func (ck *Checker) uncommittedBytes(after, upTo uint64) int {
 	// No simulated run has enough uncommitted bytes to reach the default limit, so there is no need to add them
 	// up.
-	if j.cfg.Bounds.UncommittedBytes == limits.UncommittedBytesMax {
+	if ck.cfg.Bounds.UncommittedBytes == limits.UncommittedBytesMax {
 		return 0
 	}
-	return entriesSize(j.before.between(after, min(upTo, j.after.base.Index))) +
-		entriesSize(j.after.between(after, upTo))
+	return entriesSize(ck.before.between(after, min(upTo, ck.after.base.Index))) +
+		entriesSize(ck.after.between(after, upTo))
 }
 
 // mayBeFull reports whether the size of the uncommitted entries may have exceeded Bounds.UncommittedBytes at
 // some point during the step.
-func (j *Judge) mayBeFull() bool {
-	return j.uncommittedBytes(j.before.Commit, j.after.LastIndex) > j.cfg.Bounds.UncommittedBytes
+func (ck *Checker) mayBeFull() bool {
+	return ck.uncommittedBytes(ck.before.Commit, ck.after.LastIndex) > ck.cfg.Bounds.UncommittedBytes
 }
 
 // checkRefusal checks that an error reply is justified.
-func (j *Judge) checkRefusal(q *request, a *answer) {
+func (ck *Checker) checkRefusal(q *request, a *answer) {
 	err := a.Err
-	j.checkDefinite(q, err)
+	ck.checkDefinite(q, err)
 	namesLeader := err.Code == replica.NotLeader || err.Code == replica.LeaderLost
 	switch {
-	case j.isRelayed(q, err):
+	case ck.isRelayed(q, err):
 	case err.Code == replica.Overloaded:
-		crowded := q.stage <= stageUnknown && len(j.requests.open) > j.cfg.Bounds.Open
-		logMayBeFull := q.kind == kindWrite && j.mayBeFull()
+		crowded := q.stage <= stageUnknown && len(ck.requests.open) > ck.cfg.Bounds.Open
+		logMayBeFull := q.kind == kindWrite && ck.mayBeFull()
 		if !crowded && q.stage != stageUnknown && !logMayBeFull {
-			j.fail(ruleOverload, "refused %s as overloaded, although it had room", q)
+			ck.fail(ruleOverload, "refused %s as overloaded, although it had room", q)
 		}
 	case err.Code == replica.NoLeader && !q.waitedForLeader:
-		j.fail(ruleRequestRouting, "let %s wait for a leader until its time was up, although it knew one all the time",
+		ck.fail(ruleRequestRouting, "let %s wait for a leader until its time was up, although it knew one all the time",
 			q)
-	case !j.isJustified(q, a):
-		j.fail(ruleErrorCodes, "answered %s with the error %q, for which it had no reason", q, err.Code)
-	case !j.batched && namesLeader && err.Leader != j.after.Leader:
-		j.fail(ruleErrorCodes, "told %s that %q leads, but %q does", q, err.Leader, j.after.Leader)
+	case !ck.isJustified(q, a):
+		ck.fail(ruleErrorCodes, "answered %s with the error %q, for which it had no reason", q, err.Code)
+	case !ck.batched && namesLeader && err.Leader != ck.after.Leader:
+		ck.fail(ruleErrorCodes, "told %s that %q leads, but %q does", q, err.Leader, ck.after.Leader)
 	}
 }
 
 // checkDefinite checks an error's Definite flag. The flag must be set if, and only if, the error's code guarantees that
 // the request had no effect.
-func (j *Judge) checkDefinite(q *request, err *replica.Error) {
+func (ck *Checker) checkDefinite(q *request, err *replica.Error) {
 	if err.Definite == slices.Contains(indefiniteCodes, err.Code) {
-		j.fail(ruleErrorCodes, "answered %s with the error %q and definite: %t", q, err.Code, err.Definite)
+		ck.fail(ruleErrorCodes, "answered %s with the error %q and definite: %t", q, err.Code, err.Definite)
 	}
 }
 
 // isRelayed reports whether err is the leader's answer to the request q, which this server merely relayed to the
 // client. A NotLeader error never counts as relayed, because a follower that receives NotLeader keeps the request
 // open instead of telling the client.
-func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
-	return slices.ContainsFunc(j.requests.replies, func(m *replica.PeerReply) bool {
+func (ck *Checker) isRelayed(q *request, err *replica.Error) bool {
+	return slices.ContainsFunc(ck.requests.replies, func(m *replica.PeerReply) bool {
 		if m.Err == nil || *m.Err != *err || err.Code == replica.NotLeader {
 			return false
 		}
@@ -191,37 +191,37 @@ func (j *Judge) isRelayed(q *request, err *replica.Error) bool {
 }
 
 // isJustified reports whether the server may have had a valid reason to answer q with the error in ans. If
-// the Judge has lost track of q (stageUnknown), it gives the server the benefit of the doubt.
-func (j *Judge) isJustified(q *request, ans *answer) bool {
-	b, a, doubt := j.before, j.after, q.stage == stageUnknown
+// the Checker has lost track of q (stageUnknown), it gives the server the benefit of the doubt.
+func (ck *Checker) isJustified(q *request, ans *answer) bool {
+	b, a, doubt := ck.before, ck.after, q.stage == stageUnknown
 	// The right error depends on what the request was waiting for, which q.stage records. For example, a request
 	// that runs out of time gets NoLeader if it was waiting for a leader, and Timeout otherwise.
 	//
 	// But q.stage describes the start of this step. If the step had several inputs, and one of them was a message
 	// from the leader about q, then q may have reached a later stage before it failed. We cannot rely on q.stage
 	// in that case.
-	mayBeAnswered := j.batched && j.replyTo(q) != nil
+	mayBeAnswered := ck.batched && ck.replyTo(q) != nil
 	moved := doubt || mayBeAnswered
 	inFlight := q.stage == stageProposed || q.stage == stageForwarded
-	restarts := j.leaderChanged && !inFlight && q.stage != stageAwaitingApply
+	restarts := ck.leaderChanged && !inFlight && q.stage != stageAwaitingApply
 	starts := q.stage == stageArrived || restarts
 	switch code := ans.Err.Code; code {
 	case replica.Timeout:
 		stillParked := q.stage == stageParked && !moved
-		return j.isExpired(q) && q.kind != kindWatch && !stillParked
+		return ck.isExpired(q) && q.kind != kindWatch && !stillParked
 	case replica.NoLeader:
-		mayBeParked := q.stage == stageParked || moved || j.leaderChanged
-		return j.isExpired(q) && mayBeParked
+		mayBeParked := q.stage == stageParked || moved || ck.leaderChanged
+		return ck.isExpired(q) && mayBeParked
 	case replica.LeaderLost:
 		stillLeads := a.Role == raft.Leader && a.Term == b.Term
-		lost := (j.leaderChanged && !stillLeads) || j.mayHaveLostLeader()
+		lost := (ck.leaderChanged && !stillLeads) || ck.mayHaveLostLeader()
 		mayBeInFlight := doubt || inFlight
 		return q.kind <= kindChange && lost && mayBeInFlight
 	case replica.NotLeader, replica.UpgradePending:
 		if doubt {
 			return true
 		}
-		return starts && j.requiredRefusal(q) == code
+		return starts && ck.requiredRefusal(q) == code
 	case replica.ChangePending:
 		if doubt || !starts {
 			return doubt
@@ -243,12 +243,12 @@ func (j *Judge) isJustified(q *request, ans *answer) bool {
 		if q.kind != kindTransfer {
 			return false
 		}
-		if q.to == raft.None && j.lead != nil && !j.batched {
-			j.checkSuccessor(raft.None)
+		if q.to == raft.None && ck.lead != nil && !ck.batched {
+			ck.checkSuccessor(raft.None)
 		}
-		return doubt || q.to == raft.None || j.requiredRefusal(q) == code
+		return doubt || q.to == raft.None || ck.requiredRefusal(q) == code
 	case replica.TransferFailed:
-		if q.kind != kindTransfer || !j.leaderChanged || a.Leader == raft.None {
+		if q.kind != kindTransfer || !ck.leaderChanged || a.Leader == raft.None {
 			return false
 		}
 		return a.Leader != q.to || doubt
@@ -256,7 +256,7 @@ func (j *Judge) isJustified(q *request, ans *answer) bool {
 		if q.stage == stageWatching {
 			q.after = max(q.after, b.Applied)
 		}
-		return q.kind == kindWatch && q.after < j.store.compacted
+		return q.kind == kindWatch && q.after < ck.store.compacted
 	default:
 		return q.kind == kindWrite && storeErrors[ans.Result.Code] == code
 	}

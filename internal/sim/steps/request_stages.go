@@ -9,7 +9,7 @@ import (
 )
 
 // This file follows each open request through its stages, and checks that the server advances the request neither too
-// early nor too late. A request whose stage the Judge cannot determine gets stageUnknown, and is checked only loosely
+// early nor too late. A request whose stage the Checker cannot determine gets stageUnknown, and is checked only loosely
 // from then on.
 
 const (
@@ -33,7 +33,7 @@ type stage uint8
 
 const (
 	stageArrived           stage = iota // arrived in this step
-	stageUnknown                        // the Judge cannot tell which stage it is in
+	stageUnknown                        // the Checker cannot tell which stage it is in
 	stageParked                         // waits for a leader, or for the end of a transfer
 	stageProposed                       // waits for its entry to be applied
 	stageForwarded                      // waits for the leader's reply
@@ -55,19 +55,19 @@ var waitsFor = map[stage]string{
 
 // isExpired reports whether q timed out in this step. A server notices a timeout only at a tick, so the step
 // must include a tick at or after q's deadline.
-func (j *Judge) isExpired(q *request) bool { return j.ticked && j.clock >= q.deadline }
+func (ck *Checker) isExpired(q *request) bool { return ck.ticked && ck.clock >= q.deadline }
 
 // checkRequest checks how the server has handled the open request q while it processed its latest inputs, and
-// updates the Judge's record of what q is waiting for. "a" is the server's answer, or nil if q is still open.
-func (j *Judge) checkRequest(q *request, a *answer) {
-	r := &j.requests
+// updates the Checker's record of what q is waiting for. "a" is the server's answer, or nil if q is still open.
+func (ck *Checker) checkRequest(q *request, a *answer) {
+	r := &ck.requests
 	if q.hasDuplicate {
 		return
 	}
 	refusesToLead := func(m *replica.PeerReply) bool { return m.Err != nil && m.Err.Code == replica.NotLeader }
-	leaderUnavailable := j.after.Leader == raft.None || j.after.Transferring != raft.None
+	leaderUnavailable := ck.after.Leader == raft.None || ck.after.Transferring != raft.None
 	q.waitedForLeader = q.waitedForLeader || leaderUnavailable || slices.ContainsFunc(r.replies, refusesToLead)
-	if q.stage == stageArrived && j.checkAdmission(q, a) {
+	if q.stage == stageArrived && ck.checkAdmission(q, a) {
 		return
 	}
 	if q.kind == kindRead && q.nonce != 0 && q.stage != stageAwaitingReadIndex {
@@ -80,32 +80,32 @@ func (j *Judge) checkRequest(q *request, a *answer) {
 	}
 	switch {
 	case a != nil && a.Err != nil:
-		j.checkRefusal(q, a)
-	case a == nil && j.isExpired(q):
-		j.fail(ruleRequestTimers, "did not answer %s when its time was up", q)
+		ck.checkRefusal(q, a)
+	case a == nil && ck.isExpired(q):
+		ck.fail(ruleRequestTimers, "did not answer %s when its time was up", q)
 	case q.kind == kindWatch:
 		if a != nil {
-			j.checkWatch(q, &a.Result)
+			ck.checkWatch(q, &a.Result)
 		}
 		q.stage = stageWatching
 	default:
-		j.advanceStage(q)
-		j.checkSuccessTiming(q, a)
+		ck.advanceStage(q)
+		ck.checkSuccessTiming(q, a)
 	}
 }
 
 // advanceStage works out what the request q is waiting for after the server's latest inputs, and stores that in
 // q.stage. For example, once the leader has sent a read index, a follower's read waits for that index to be
 // applied. Do not call advanceStage for a request that the server has refused.
-func (j *Judge) advanceStage(q *request) {
-	b, a := j.before, j.after
+func (ck *Checker) advanceStage(q *request) {
+	b, a := ck.before, ck.after
 	awaitsLeader := q.stage == stageForwarded || q.stage == stageAwaitingReadIndex
-	if m := j.replyTo(q); m != nil && awaitsLeader {
+	if m := ck.replyTo(q); m != nil && awaitsLeader {
 		switch {
 		case m.Err != nil && m.Err.Code == replica.NotLeader:
 			q.stage = stageParked
 		case m.Err != nil:
-			j.fail(ruleRequestRouting, "did not pass the leader's error %q on to %s", m.Err.Code, q)
+			ck.fail(ruleRequestRouting, "did not pass the leader's error %q on to %s", m.Err.Code, q)
 		case q.stage == stageAwaitingReadIndex:
 			q.stage, q.index = stageAwaitingApply, m.Index
 		default:
@@ -115,31 +115,31 @@ func (j *Judge) advanceStage(q *request) {
 	deposed := a.Role != raft.Leader || a.Term != b.Term
 	switch q.stage {
 	case stageArrived:
-		j.checkDispatch(q)
+		ck.checkDispatch(q)
 	case stageParked, stageAwaitingReadIndex:
-		if j.leaderChanged {
-			j.checkDispatch(q)
+		if ck.leaderChanged {
+			ck.checkDispatch(q)
 		}
 	case stageQueued, stageConfirming:
 		if deposed {
-			j.checkDispatch(q)
+			ck.checkDispatch(q)
 		}
 	case stageProposed, stageForwarded:
 		entryInDoubt := deposed && q.index > a.Applied
 		orphaned := q.stage == stageForwarded || entryInDoubt
-		if j.leaderChanged && orphaned {
-			j.fail(ruleRequestRouting, "left %s open, although the leader that had it is gone", q)
+		if ck.leaderChanged && orphaned {
+			ck.fail(ruleRequestRouting, "left %s open, although the leader that had it is gone", q)
 		}
 	}
 	if q.stage == stageQueued {
-		j.checkRoundStart(q)
+		ck.checkRoundStart(q)
 	}
 }
 
 // replyTo returns the first reply to q that the server received from a peer in this step, or nil. Replies are
 // matched to requests by nonce.
-func (j *Judge) replyTo(q *request) *replica.PeerReply {
-	for _, m := range j.requests.replies {
+func (ck *Checker) replyTo(q *request) *replica.PeerReply {
+	for _, m := range ck.requests.replies {
 		if m.Nonce == q.nonce {
 			return m
 		}
@@ -150,32 +150,32 @@ func (j *Judge) replyTo(q *request) *replica.PeerReply {
 // checkDispatch checks that the server has started to process the request q, for example by appending it to the
 // log or forwarding it to the leader. It records in q.stage what q waits for next. It is called when q arrives,
 // and again if a change of leader makes the server retry q.
-func (j *Judge) checkDispatch(q *request) {
-	a := j.after
-	if code := j.requiredRefusal(q); code != "" {
-		j.fail(ruleErrorCodes, "should have refused %s with the error %q", q, code)
+func (ck *Checker) checkDispatch(q *request) {
+	a := ck.after
+	if code := ck.requiredRefusal(q); code != "" {
+		ck.fail(ruleErrorCodes, "should have refused %s with the error %q", q, code)
 		return
 	}
 	switch {
 	case a.Leader == raft.None, a.Transferring != raft.None && q.kind <= kindChange:
 		q.stage = stageParked
 	case a.Role != raft.Leader:
-		j.matchForward(q)
+		ck.matchForward(q)
 	case q.kind == kindTransfer:
 		wrongTarget := q.to != raft.None && q.to != a.Transferring
 		if wrongTarget || a.Transferring == raft.None {
-			j.fail(ruleTransfer, "was asked to hand over to %q, but hands over to %q", q.to, a.Transferring)
-		} else if q.to == raft.None && j.lead != nil {
-			j.checkSuccessor(a.Transferring)
+			ck.fail(ruleTransfer, "was asked to hand over to %q, but hands over to %q", q.to, a.Transferring)
+		} else if q.to == raft.None && ck.lead != nil {
+			ck.checkSuccessor(a.Transferring)
 		}
 		q.stage, q.to = stageTransferring, a.Transferring
-	case q.kind == kindChange && isVoter(&j.before.Configuration, q.change.Server.ID):
+	case q.kind == kindChange && isVoter(&ck.before.Configuration, q.change.Server.ID):
 		q.stage = stageUnknown // the leader may first ask who is alive; checkLiveMajority checks the outcome
 	case q.kind != kindRead:
-		j.matchProposal(q)
-	case q.consistency != replica.Lease || j.cfg.Lease == 0:
+		ck.matchProposal(q)
+	case q.consistency != replica.Lease || ck.cfg.Lease == 0:
 		q.stage = stageQueued
-	case j.batched || j.leaderChanged: // the lease may have begun or ended within the step
+	case ck.batched || ck.leaderChanged: // the lease may have begun or ended within the step
 		q.stage = stageUnknown
 	case a.Lease:
 		q.stage = stageConfirming
@@ -188,8 +188,8 @@ func (j *Judge) checkDispatch(q *request) {
 
 // matchForward finds the message with which a follower passed q on to the leader, and reports a violation if
 // there is none. Several reads may share one ReadIndexRequest. Any other request needs a Forward of its own.
-func (j *Judge) matchForward(q *request) {
-	r, a := &j.requests, j.after
+func (ck *Checker) matchForward(q *request) {
+	r, a := &ck.requests, ck.after
 	q.restarted = q.nonce != 0 && q.kind == kindRead
 	for i, send := range r.sentToLeader {
 		if send.To != a.Leader {
@@ -205,19 +205,19 @@ func (j *Judge) matchForward(q *request) {
 			return
 		}
 	}
-	j.fail(ruleRequestRouting, "did not pass %s on to %s, the leader of term %d", q, a.Leader, a.Term)
+	ck.fail(ruleRequestRouting, "did not pass %s on to %s, the leader of term %d", q, a.Leader, a.Term)
 }
 
 // matchProposal finds the log entry that the leader appended for q, a write or a membership change. It takes
 // the first entry of the right kind that no other request has claimed. It does not check a write's contents,
 // because package invariants does that.
-func (j *Judge) matchProposal(q *request) {
-	r, a := &j.requests, j.after
+func (ck *Checker) matchProposal(q *request) {
+	r, a := &ck.requests, ck.after
 	for _, e := range a.between(r.claimed, a.LastIndex) {
 		if e.Kind == raft.NoOp || (e.Kind == raft.Reconfigure) != (q.kind == kindChange) {
 			continue
 		}
-		if j.ticked {
+		if ck.ticked {
 			if _, ends := decodeExpiry(&e); ends {
 				continue
 			}
@@ -226,16 +226,16 @@ func (j *Judge) matchProposal(q *request) {
 		q.index = e.Index
 		r.claimed = e.Index
 		if q.kind == kindChange {
-			if want := applyChange(j.before.Configuration, q.change); !slices.Equal(e.Configuration.Servers, want) {
-				j.fail(ruleMemberChanges, "changed the members to %+v instead of %+v", e.Configuration.Servers, want)
+			if want := applyChange(ck.before.Configuration, q.change); !slices.Equal(e.Configuration.Servers, want) {
+				ck.fail(ruleMemberChanges, "changed the members to %+v instead of %+v", e.Configuration.Servers, want)
 			}
-		} else if waiting := j.uncommittedBytes(a.Commit, e.Index-1); waiting > j.cfg.Bounds.UncommittedBytes {
-			j.fail(ruleSizeLimits, "took %s while %d bytes were not committed; the limit is %d",
-				q, waiting, j.cfg.Bounds.UncommittedBytes)
+		} else if waiting := ck.uncommittedBytes(a.Commit, e.Index-1); waiting > ck.cfg.Bounds.UncommittedBytes {
+			ck.fail(ruleSizeLimits, "took %s while %d bytes were not committed; the limit is %d",
+				q, waiting, ck.cfg.Bounds.UncommittedBytes)
 		}
 		return
 	}
-	j.fail(ruleRequestRouting, "leads, but did not add %s to its log", q)
+	ck.fail(ruleRequestRouting, "leads, but did not add %s to its log", q)
 }
 
 // applyChange returns the list of servers after a change. A new server starts as a learner, and an existing voter
@@ -255,27 +255,27 @@ func applyChange(c raft.Configuration, change *raft.Change) []raft.Server {
 }
 
 // checkRoundStart checks a read q that is waiting for the leader's next round of heartbeats, which will confirm
-// that the leader still leads. If a round began in this step, the Judge assigns q to that round. If the leader
+// that the leader still leads. If a round began in this step, the Checker assigns q to that round. If the leader
 // could have begun a round but did not, that is a violation.
-func (j *Judge) checkRoundStart(q *request) {
-	b, a := j.before, j.after
+func (ck *Checker) checkRoundStart(q *request) {
+	b, a := ck.before, ck.after
 	switch {
-	case j.lead == nil, j.leaderChanged && a.Round > b.Round:
+	case ck.lead == nil, ck.leaderChanged && a.Round > b.Round:
 		q.stage = stageUnknown
 	case a.Round > b.Round:
 		q.stage = stageConfirming
 		q.round = a.Round
 		q.index = a.Commit
-	case j.lead.mayBegin:
-		j.fail(ruleReadSchedule, "did not ask the others whether it still leads, although %s waits", q)
+	case ck.lead.mayBegin:
+		ck.fail(ruleReadSchedule, "did not ask the others whether it still leads, although %s waits", q)
 	}
 }
 
 // checkSuccessTiming checks that the server reports the success of the request q neither too early nor too
 // late. For example, it must answer a write as soon as it applies the write's entry. "a" is the server's
 // answer, or nil if q is still open.
-func (j *Judge) checkSuccessTiming(q *request, a *answer) {
-	v := j.after
+func (ck *Checker) checkSuccessTiming(q *request, a *answer) {
+	v := ck.after
 	var must, may bool
 	rule := ruleRequestRouting
 	if q.kind == kindRead && a != nil {
@@ -288,49 +288,49 @@ func (j *Judge) checkSuccessTiming(q *request, a *answer) {
 		must = q.index <= v.Applied
 	case stageTransferring:
 		must, rule = v.Leader == q.to, ruleTransfer
-		if a == nil && j.leaderChanged && v.Leader != raft.None && !must {
-			j.fail(ruleTransfer, "did not answer %s to %s, although the transfer had failed: %s leads", q, q.to, v.Leader)
+		if a == nil && ck.leaderChanged && v.Leader != raft.None && !must {
+			ck.fail(ruleTransfer, "did not answer %s to %s, although the transfer had failed: %s leads", q, q.to, v.Leader)
 		}
 	case stageConfirming:
 		if a == nil {
 			rule = ruleReadSchedule
 		}
-		if j.lead == nil {
+		if ck.lead == nil {
 			may = true
 		} else if q.index <= v.Applied {
-			may = q.round <= j.lead.confirmed.most
-			must = q.round <= j.lead.confirmed.least
+			may = q.round <= ck.lead.confirmed.most
+			must = q.round <= ck.lead.confirmed.least
 		}
 	}
 	switch {
 	case a == nil && must:
-		j.fail(rule, "did not answer %s, although nothing was left to wait for", q)
+		ck.fail(rule, "did not answer %s, although nothing was left to wait for", q)
 	case a == nil:
 	case !must && !may && q.index > v.Applied:
-		j.fail(rule, "answered %s from its state at entry %d, but should have waited for entry %d", q, v.Applied, q.index)
+		ck.fail(rule, "answered %s from its state at entry %d, but should have waited for entry %d", q, v.Applied, q.index)
 	case !must && !may:
-		j.fail(rule, "answered %s, which still had to wait for %s", q, waitsFor[q.stage])
+		ck.fail(rule, "answered %s, which still had to wait for %s", q, waitsFor[q.stage])
 	default:
-		j.checkAnswer(q, a)
+		ck.checkAnswer(q, a)
 	}
 }
 
 // checkAnswer checks the contents of a successful answer, such as the read index given to a follower. It covers
 // only the details that the safety checks in sim/invariants cannot see.
-func (j *Judge) checkAnswer(q *request, a *answer) {
-	v := j.after
+func (ck *Checker) checkAnswer(q *request, a *answer) {
+	v := ck.after
 	switch {
 	case q.kind == kindWrite && a.Result.Code != kv.Done:
-		j.fail(ruleErrorCodes, "answered %s without an error, although its result is %q", q, a.Result.Code)
+		ck.fail(ruleErrorCodes, "answered %s without an error, although its result is %q", q, a.Result.Code)
 	case q.kind == kindTransfer && a.Leader != v.Leader:
-		j.fail(ruleTransfer, "answered %s that %q leads, but %q does", q, a.Leader, v.Leader)
+		ck.fail(ruleTransfer, "answered %s that %q leads, but %q does", q, a.Leader, v.Leader)
 	case q.kind == kindRead && q.from != raft.None && q.stage == stageConfirming && a.index != q.index:
-		j.fail(ruleReadConfirmation, "gave %s the read index %d instead of %d", q.from, a.index, q.index)
+		ck.fail(ruleReadConfirmation, "gave %s the read index %d instead of %d", q.from, a.index, q.index)
 	case q.kind == kindChange:
 		s, adds := findMember(&a.Configuration, q.change.Server.ID), q.change.Kind == raft.AddServer
 		wrongAddr := s != nil && s.Addr != q.change.Server.Addr
 		if len(a.Configuration.Servers) == 0 || adds != (s != nil) || wrongAddr {
-			j.fail(ruleMemberChanges, "answered %s about %s with the members %+v",
+			ck.fail(ruleMemberChanges, "answered %s about %s with the members %+v",
 				q, q.change.Server.ID, a.Configuration.Servers)
 		}
 	}

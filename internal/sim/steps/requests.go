@@ -10,7 +10,7 @@ import (
 	"senkei/node/replica"
 )
 
-// This file keeps the Judge's list of a server's open requests, and matches each step's answers to them. A request
+// This file keeps the Checker's list of a server's open requests, and matches each step's answers to them. A request
 // comes from a client, or from a follower that forwards it to the leader. A forwarded request is identified by its
 // sender and a nonce.
 
@@ -26,7 +26,7 @@ const (
 	kindTransfer
 )
 
-// request is the Judge's record of a request that the server has received but not yet answered.
+// request is the Checker's record of a request that the server has received but not yet answered.
 type request struct {
 	id   uint64  // a client's request ID, or a peer's nonce
 	from raft.ID // the peer, or None for a client
@@ -67,7 +67,7 @@ type answer struct {
 	matched bool
 }
 
-// requests holds the Judge's model of a server's request handling: the open requests, and what the server
+// requests holds the Checker's model of a server's request handling: the open requests, and what the server
 // remembers about earlier ones.
 type requests struct {
 	open        []request
@@ -81,7 +81,7 @@ type requests struct {
 	sentToLeader []replica.Send // messages to the leader that are not yet matched to a request
 	replies      []*replica.PeerReply
 	claimed      uint64 // entries up to this index are matched to requests
-	certain      bool   // the leader and members were as in Judge.after for all of the step's requests
+	certain      bool   // the leader and members were as in Checker.after for all of the step's requests
 }
 
 // sender identifies one incarnation of a server that forwards requests to this one. The field "first" tells
@@ -106,60 +106,60 @@ func newRequests(found *replica.Disk) requests {
 
 // checkRequests checks how the server handled each open request in this step. It also checks for leaks: the
 // server must not keep records of requests that ended long ago.
-func (j *Judge) checkRequests() {
-	r := &j.requests
-	noneOpen := len(r.open) == 0 && j.after.Open == 0
-	if noneOpen && !j.batched && j.inputs[0].Message != nil {
+func (ck *Checker) checkRequests() {
+	r := &ck.requests
+	noneOpen := len(r.open) == 0 && ck.after.Open == 0
+	if noneOpen && !ck.batched && ck.inputs[0].Message != nil {
 		return // fast path: a Raft message while no request is open
 	}
-	j.collectRequests()
+	ck.collectRequests()
 	for i := range r.open {
 		q := &r.open[i]
 		a := r.answerTo(q)
-		j.checkRequest(q, a)
+		ck.checkRequest(q, a)
 		q.answered = a != nil
 	}
 	if len(r.answers) > 0 {
 		r.open = slices.DeleteFunc(r.open, func(q request) bool { return q.answered })
 	}
-	for len(r.recent) > 0 && j.ticked && r.recent[0] <= j.clock {
+	for len(r.recent) > 0 && ck.ticked && r.recent[0] <= ck.clock {
 		r.recent = r.recent[1:]
 	}
 	// Check for leaks. View.Tracked is the total number of entries in the maps and slices in which the server
 	// tracks requests. One request can appear in several of these, so allow three entries for each request
 	// whose deadline has not passed. Older requests must have left no entries behind.
-	switch a := j.after; {
+	switch a := ck.after; {
 	case a.Open != len(r.open):
-		j.fail(ruleRequestRouting, "has %d open requests, but owes %d answers", a.Open, len(r.open))
+		ck.fail(ruleRequestRouting, "has %d open requests, but owes %d answers", a.Open, len(r.open))
 	case a.Tracked > 3*len(r.recent):
-		j.fail(ruleSizeLimits, "keeps %d rows about requests, although only %d are recent", a.Tracked, len(r.recent))
+		ck.fail(ruleSizeLimits, "keeps %d rows about requests, although only %d are recent", a.Tracked, len(r.recent))
 	}
 }
 
 // collectRequests gathers three things from the step: the requests that arrived, the server's answers, and
 // the messages with which the server passed requests on to the leader.
-func (j *Judge) collectRequests() {
-	r, b, a := &j.requests, j.before, j.after
+func (ck *Checker) collectRequests() {
+	r, b, a := &ck.requests, ck.before, ck.after
 	r.answers = r.answers[:0]
 	r.sentToLeader = r.sentToLeader[:0]
 	r.replies = r.replies[:0]
 	r.claimed = b.LastIndex
 	reconfigured := a.ConfigurationIndex != b.ConfigurationIndex
-	r.certain = !(j.leaderChanged && reconfigured)
-	if j.batched {
+	r.certain = !(ck.leaderChanged && reconfigured)
+	if ck.batched {
 		unchanged := a.electionState() == b.electionState() && a.Transferring == b.Transferring
-		r.certain = unchanged && !reconfigured && !j.mayHaveLostLeader()
+		r.certain = unchanged && !reconfigured && !ck.mayHaveLostLeader()
 	}
-	if j.leaderChanged && slices.ContainsFunc(r.open, func(q request) bool {
+	if ck.leaderChanged && slices.ContainsFunc(r.open, func(q request) bool {
 		return q.stage == stageUnknown && q.kind <= kindChange
 	}) {
 		r.certain = false // that request may restart, and its entry or message could be matched to another request
 	}
-	for i := range j.inputs {
-		j.recordRequestInput(&j.inputs[i])
+	for i := range ck.inputs {
+		ck.recordRequestInput(&ck.inputs[i])
 	}
 	asked := 0
-	for _, e := range j.effects {
+	for _, e := range ck.effects {
 		switch e := e.(type) {
 		case replica.Reply:
 			r.answers = append(r.answers, answer{Reply: e})
@@ -175,26 +175,26 @@ func (j *Judge) collectRequests() {
 				r.answers = append(r.answers, one)
 			case *replica.ReadIndexRequest:
 				asked++
-				r.sentToLeader, r.recent = append(r.sentToLeader, e), append(r.recent, j.clock+j.cfg.RequestTimeout)
+				r.sentToLeader, r.recent = append(r.sentToLeader, e), append(r.recent, ck.clock+ck.cfg.RequestTimeout)
 			case *replica.Forward:
 				r.sentToLeader = append(r.sentToLeader, e)
 			}
 		}
 	}
 	if asked > 2 { // at most one request for lease reads, and one for all other reads
-		j.fail(ruleReadBatching, "asked its leader for a read index %d times in one step", asked)
+		ck.fail(ruleReadBatching, "asked its leader for a read index %d times in one step", asked)
 	}
 }
 
 // mayHaveLostLeader reports whether a follower may have lost its leader briefly, in the middle of a step with
 // several inputs. That happens if its election timer fires, and a later input is a message from the leader.
 // The states before and after the step then show no sign of the loss.
-func (j *Judge) mayHaveLostLeader() bool {
+func (ck *Checker) mayHaveLostLeader() bool {
 	timesOut := func(in Input) bool { return in.Input == replica.TimeOut{} }
-	if !j.batched || !j.ticked || j.before.Role == raft.Leader {
+	if !ck.batched || !ck.ticked || ck.before.Role == raft.Leader {
 		return false
 	}
-	return j.before.Wait <= j.elapsed || slices.ContainsFunc(j.inputs, timesOut)
+	return ck.before.Wait <= ck.elapsed || slices.ContainsFunc(ck.inputs, timesOut)
 }
 
 // recordRequestInput looks at one input that the server has handled, and records whatever it means for the open
@@ -202,13 +202,13 @@ func (j *Judge) mayHaveLostLeader() bool {
 //   - a new request from a client or a peer, unless the server must ignore it as a possible duplicate;
 //   - a peer's reply to a request from this server;
 //   - a notice of which command formats a peer supports, which decides whether some requests must be refused.
-func (j *Judge) recordRequestInput(in *Input) {
-	r := &j.requests
+func (ck *Checker) recordRequestInput(in *Input) {
+	r := &ck.requests
 	var q request
 	switch x := in.Input.(type) {
 	case replica.Knows:
 		r.lacksLeases[x.Server] = x.Commands < kv.WithLeases
-		r.certain = r.certain && !j.batched
+		r.certain = r.certain && !ck.batched
 		return
 	case replica.Request:
 		q = request{
@@ -222,12 +222,12 @@ func (j *Judge) recordRequestInput(in *Input) {
 			q.kind, q.after = kindWatch, x.Watch.After
 		case x.Transfer != nil:
 			q.kind, q.to = kindTransfer, x.Transfer.To
-			r.certain = r.certain && !(j.batched && j.ticked) // one transfer may end and the next begin
+			r.certain = r.certain && !(ck.batched && ck.ticked) // one transfer may end and the next begin
 		}
 	case replica.Received:
 		switch m := in.Errand.(type) {
 		case *replica.Forward:
-			if j.recordForward(x.From, m) {
+			if ck.recordForward(x.From, m) {
 				return
 			}
 			q = request{
@@ -257,7 +257,7 @@ func (j *Judge) recordRequestInput(in *Input) {
 	if q.change != nil {
 		q.kind = kindChange
 	}
-	q.deadline = j.clock + j.cfg.RequestTimeout
+	q.deadline = ck.clock + ck.cfg.RequestTimeout
 	r.open, r.recent = append(r.open, q), append(r.recent, q.deadline)
 }
 
@@ -266,15 +266,15 @@ func needsLeaseSupport(c *kv.Command) bool { return c.Lease != 0 || c.Op == kv.R
 // recordForward records a request that a peer has forwarded, and reports whether the server must ignore it.
 // The server ignores duplicates. It also ignores any request that is too old to be checked for duplication;
 // see forwardWindow.
-func (j *Judge) recordForward(from raft.ID, m *replica.Forward) bool {
-	f := j.requests.senders[sender{from, m.First}]
+func (ck *Checker) recordForward(from raft.ID, m *replica.Forward) bool {
+	f := ck.requests.senders[sender{from, m.First}]
 	if f == nil {
 		f = &forwardWindow{seen: map[uint64]bool{}}
-		j.requests.senders[sender{from, m.First}] = f
+		ck.requests.senders[sender{from, m.First}] = f
 	}
 	// A sender's nonces count up from a random start, m.First.
 	number := m.Nonce - m.First
-	repeated := f.seen[number] || number+uint64(j.cfg.Bounds.Forwards) <= f.latest
+	repeated := f.seen[number] || number+uint64(ck.cfg.Bounds.Forwards) <= f.latest
 	f.latest, f.seen[number] = max(f.latest, number), true
 	return repeated
 }

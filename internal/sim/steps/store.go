@@ -33,7 +33,7 @@ const (
 // package kv.
 const recordBytes = 64
 
-// storeModel is the Judge's model of a server's key-value store. It tracks only the leases on keys, and the
+// storeModel is the Checker's model of a server's key-value store. It tracks only the leases on keys, and the
 // recent changes that the store keeps for watches.
 type storeModel struct {
 	leases       []keyLease // by ascending key
@@ -93,12 +93,12 @@ func withItem(leases []keyLease, key string, item *kv.Item) []keyLease {
 	})
 }
 
-// updateStore updates j.store with the changes that the server applied in this step, and with the snapshot
+// updateStore updates ck.store with the changes that the server applied in this step, and with the snapshot
 // chunks that it received.
-func (j *Judge) updateStore() {
-	k := &j.store
+func (ck *Checker) updateStore() {
+	k := &ck.store
 	k.compactedBefore = k.compacted
-	for _, e := range j.effects {
+	for _, e := range ck.effects {
 		switch e := e.(type) {
 		case replica.Stage:
 			if e.Number == 0 {
@@ -113,15 +113,15 @@ func (j *Judge) updateStore() {
 				}
 			}
 		case replica.Apply:
-			j.recordApply(&e.Change)
+			ck.recordApply(&e.Change)
 		}
 	}
 }
 
 // recordApply updates the model's leases and watch history with an applied change. Like the store, it discards the
 // oldest revisions while the watch history exceeds its bounds.
-func (j *Judge) recordApply(c *kv.Change) {
-	k, changes := &j.store, revisionSize{revision: c.Applied}
+func (ck *Checker) recordApply(c *kv.Change) {
+	k, changes := &ck.store, revisionSize{revision: c.Applied}
 	for key, item := range c.Items {
 		k.leases = withItem(k.leases, key, item)
 		if item == nil || item.Revision == c.Applied { // a lease renewal alone is not a watch event
@@ -138,7 +138,7 @@ func (j *Judge) recordApply(c *kv.Change) {
 	k.recent = append(k.recent, changes)
 	k.events += changes.events
 	k.bytes += changes.bytes
-	for k.events > j.cfg.Bounds.Events || k.bytes > j.cfg.Bounds.EventBytes {
+	for k.events > ck.cfg.Bounds.Events || k.bytes > ck.cfg.Bounds.EventBytes {
 		oldest := k.recent[0]
 		k.recent = k.recent[1:]
 		k.events -= oldest.events
@@ -149,15 +149,15 @@ func (j *Judge) recordApply(c *kv.Change) {
 
 // checkKeyLeases checks how a leader expires key leases at a tick. It must propose an expiry for every lease
 // that has run out, and for no other.
-func (j *Judge) checkKeyLeases() {
-	b, a, k := j.before, j.after, &j.store
-	if !j.ticked {
+func (ck *Checker) checkKeyLeases() {
+	b, a, k := ck.before, ck.after, &ck.store
+	if !ck.ticked {
 		return
 	}
 	// If the server handled several inputs at once, it may have been the leader at the tick, even if it is not
 	// the leader now. For example, a candidate may win its election, handle the tick, and step down, all in one
 	// step.
-	mayHaveLed := j.batched && b.Role != raft.Follower && b.Role != raft.PreCandidate
+	mayHaveLed := ck.batched && b.Role != raft.Follower && b.Role != raft.PreCandidate
 	if a.Role != raft.Leader && !mayHaveLed {
 		for i := range k.leases {
 			k.leases[i].seen, k.leases[i].proposed = false, false
@@ -177,30 +177,30 @@ func (j *Judge) checkKeyLeases() {
 	}
 	for i := range k.leases {
 		l := &k.leases[i]
-		j.checkKeyLease(l, slices.Contains(ends, kv.Command{Op: kv.Expire, Key: l.key, Revision: l.index}))
+		ck.checkKeyLease(l, slices.Contains(ends, kv.Command{Op: kv.Expire, Key: l.key, Revision: l.index}))
 	}
 }
 
 // checkKeyLease checks that the leader proposes the expiry of the lease l neither too early nor too late. It
 // is called at each of the leader's ticks. proposesExpiry is true if the leader proposed the expiry in this
 // step.
-func (j *Judge) checkKeyLease(l *keyLease, proposesExpiry bool) {
+func (ck *Checker) checkKeyLease(l *keyLease, proposesExpiry bool) {
 	if !l.seen {
-		l.seen, l.expiresAt = true, j.clock+l.ttl
+		l.seen, l.expiresAt = true, ck.clock+l.ttl
 	}
-	transferring := j.before.Transferring != raft.None || j.after.Transferring != raft.None
-	switch over := j.clock >= l.expiresAt; {
-	case over && !proposesExpiry && !transferring && !j.mayBeFull():
-		j.fail(ruleKeyLeaseTimers, "did not end the lease of key %q from entry %d on, whose %v are over",
+	transferring := ck.before.Transferring != raft.None || ck.after.Transferring != raft.None
+	switch over := ck.clock >= l.expiresAt; {
+	case over && !proposesExpiry && !transferring && !ck.mayBeFull():
+		ck.fail(ruleKeyLeaseTimers, "did not end the lease of key %q from entry %d on, whose %v are over",
 			l.key, l.index, l.ttl)
 	case over:
-		l.expiresAt, l.proposed = j.clock+j.cfg.RequestTimeout, true
+		l.expiresAt, l.proposed = ck.clock+ck.cfg.RequestTimeout, true
 	case proposesExpiry && l.proposed:
-		j.fail(ruleExpiryProposals, "proposed the end of the lease of key %q again, %v too early",
-			l.key, l.expiresAt-j.clock)
+		ck.fail(ruleExpiryProposals, "proposed the end of the lease of key %q again, %v too early",
+			l.key, l.expiresAt-ck.clock)
 	case proposesExpiry:
-		j.fail(ruleKeyLeaseTimers, "ended the lease of key %q (entry %d) %v too early",
-			l.key, l.index, l.expiresAt-j.clock)
+		ck.fail(ruleKeyLeaseTimers, "ended the lease of key %q (entry %d) %v too early",
+			l.key, l.index, l.expiresAt-ck.clock)
 	}
 }
 
@@ -215,13 +215,13 @@ func decodeExpiry(e *raft.Entry) (kv.Command, bool) {
 
 // checkWatch checks the timing and the size of a successful watch reply. Package invariants checks the events in the
 // reply.
-func (j *Judge) checkWatch(q *request, found *kv.Result) {
-	n, bounds := len(found.Events), &j.cfg.Bounds
+func (ck *Checker) checkWatch(q *request, found *kv.Result) {
+	n, bounds := len(found.Events), &ck.cfg.Bounds
 	if n == 0 {
-		if !j.isExpired(q) {
-			j.fail(ruleWatchDelivery, "answered %s with no changes before its time was up", q)
-		} else if want := max(q.after, j.before.Applied); found.Revision != want {
-			j.fail(ruleWatchDelivery, "ended %s at revision %d instead of %d", q, found.Revision, want)
+		if !ck.isExpired(q) {
+			ck.fail(ruleWatchDelivery, "answered %s with no changes before its time was up", q)
+		} else if want := max(q.after, ck.before.Applied); found.Revision != want {
+			ck.fail(ruleWatchDelivery, "ended %s at revision %d instead of %d", q, found.Revision, want)
 		}
 		return
 	}
@@ -239,13 +239,13 @@ func (j *Judge) checkWatch(q *request, found *kv.Result) {
 	full := n >= bounds.RangeItems || all > bounds.RangeBytes
 	switch {
 	case events >= bounds.RangeItems || bytes > bounds.RangeBytes:
-		j.fail(ruleSizeLimits, "answered %s with %d changes of %d bytes, which is more than a page", q, n, all)
-	case !full && found.Revision < j.before.Applied:
-		j.fail(ruleWatchDelivery, "ended %s at revision %d, although it had applied entry %d and the page had room",
-			q, found.Revision, j.before.Applied)
-	case q.stage == stageArrived && q.after < j.store.compactedBefore:
-		j.fail(ruleWatchDelivery,
+		ck.fail(ruleSizeLimits, "answered %s with %d changes of %d bytes, which is more than a page", q, n, all)
+	case !full && found.Revision < ck.before.Applied:
+		ck.fail(ruleWatchDelivery, "ended %s at revision %d, although it had applied entry %d and the page had room",
+			q, found.Revision, ck.before.Applied)
+	case q.stage == stageArrived && q.after < ck.store.compactedBefore:
+		ck.fail(ruleWatchDelivery,
 			"answered %s from revision %d on, although it can know only the changes after revision %d",
-			q, q.after, j.store.compactedBefore)
+			q, q.after, ck.store.compactedBefore)
 	}
 }

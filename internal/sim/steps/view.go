@@ -9,9 +9,9 @@ import (
 	"senkei/node/replica"
 )
 
-// view is a server's state between two steps. The Judge holds one view from before the current step, and one
+// view is a server's state between two steps. The Checker holds one view from before the current step, and one
 // from after it. The helpers in this file repeat logic from package raft on purpose, so that a bug in the
-// node cannot hide from the Judge.
+// node cannot hide from the Checker.
 type view struct {
 	replica.Status
 	replica.View

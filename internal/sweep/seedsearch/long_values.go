@@ -87,14 +87,14 @@ func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProb
 	}
 
 	v := r.Result.Checks
-	isRefused := !values.acknowledged || tally.OutcomeOf(v) == tally.Starved
+	isRefused := !values.acknowledged || tally.OutcomeOf(v) == tally.Inconclusive
 	mayHaveDamaged := values.acknowledged && values.mayBeDamaged
 	isUnfit := (isRefused || tally.IsMisunderstood(v)) && !mayHaveDamaged
 	switch {
 	case v.Status == checker.Valid:
 		r.Discard()
 		return s.probeRecovery(ctx, kind)
-	case showsNodeFailure(r) || values.unsupported || r.HasOverstayed():
+	case showsNodeFailure(r) || values.unsupported || r.TimedOut():
 		return failedProbe(r), nil
 	case v.Status == checker.Unknown && isUnfit:
 		return unfitProbe(r), nil
@@ -108,7 +108,7 @@ func (s *sweeper) newValueProbe(ctx context.Context, kind valueKind) (*valueProb
 	switch {
 	case err != nil:
 		return nil, err
-	case showsNodeFailure(short) || values.readBack || short.HasOverstayed(): // in doubt, the failure counts
+	case showsNodeFailure(short) || values.readBack || short.TimedOut(): // in doubt, the failure counts
 		r.AddCrossCheck(short)
 		return failedProbe(r), nil
 	}
@@ -127,7 +127,7 @@ func (s *sweeper) probeRecovery(ctx context.Context, kind valueKind) (*valueProb
 	if err != nil {
 		return nil, err
 	}
-	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Starved {
+	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Inconclusive {
 		r.Discard()
 		return &valueProbe{}, nil
 	}
@@ -173,7 +173,7 @@ func (s *sweeper) playProbe(
 	plan.Test.Name += "-long-values" // for the name of its directory
 
 	r, err := s.run(ctx, plan.Spec().WithFaults(faults))
-	if err != nil || r.HasOverstayed() {
+	if err != nil || r.TimedOut() {
 		return r, valueFacts{}, err
 	}
 	text := fmt.Sprintf("This run tried texts of %d bytes as values, ahead of the seeds.", kind.bytes)

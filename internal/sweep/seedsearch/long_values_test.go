@@ -39,7 +39,7 @@ func withHistory(t *testing.T, o outcome, writeEnd, read string) outcome {
 
 func TestOnlyValuesThatDoNotFitAreLeftOut(t *testing.T) {
 	pass := withHistory(t, experimenttest.Passes(), "ok", "text")
-	refuse := withHistory(t, experimenttest.Starves(), "fail", "")
+	refuse := withHistory(t, experimenttest.IsInconclusive(), "fail", "")
 	damage := withHistory(t, experimenttest.Fails(lostWrite), "ok", "te")
 
 	overstay := outcome{Edit: func(r *experiment.Run) { r.MarkOverstayed("") }}

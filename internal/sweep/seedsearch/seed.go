@@ -137,7 +137,7 @@ func (s *sweeper) probeAvailability(ctx context.Context, setup runsetup.Options)
 	case err != nil:
 		return nil, err
 	}
-	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Starved {
+	if o := tally.OutcomeOf(r.Result.Checks); o == tally.Passed || o == tally.Inconclusive {
 		r.Discard()
 		return nil, nil
 	}
@@ -184,7 +184,7 @@ func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Op
 		return nil
 	case err != nil:
 		return giveUp(err.Error())
-	case isDescribed || r.Result.Counts.OK > 0 || r.HasOverstayed():
+	case isDescribed || r.Result.Counts.OK > 0 || r.TimedOut():
 		return r
 	}
 
@@ -192,7 +192,7 @@ func (s *sweeper) runAlone(ctx context.Context, seed *SeedRun, setup runsetup.Op
 	if len(r.Result.Failures) > 0 {
 		if calm, err := s.run(ctx, r.Spec.Plain(time.Duration(r.Spec.Test.Time), nil)); err == nil {
 			r.AddCrossCheck(calm)
-			if calm.Result.Counts.OK > 0 || calm.HasOverstayed() { // in doubt, the failure counts
+			if calm.Result.Counts.OK > 0 || calm.TimedOut() { // in doubt, the failure counts
 				return r
 			}
 		}
@@ -221,7 +221,7 @@ func (s *sweeper) probeSingleNode(ctx context.Context) (lack string) {
 	defer r.Discard()
 
 	switch {
-	case r.Result.Counts.OK > 0 || r.HasOverstayed():
+	case r.Result.Counts.OK > 0 || r.TimedOut():
 		return ""
 	case r.Result.Counts.Total() == 0 || showsNodeFailure(r):
 		return r.BriefReason()
@@ -288,7 +288,7 @@ func (s *sweeper) runAtBearableRate(ctx context.Context, seed *SeedRun, setup ru
 	if err != nil || !mayLowerRate {
 		return r, err
 	}
-	if v := r.Result.Checks; tally.OutcomeOf(v) != tally.Starved || v.Remedy != checker.MoreService {
+	if v := r.Result.Checks; tally.OutcomeOf(v) != tally.Inconclusive || v.Remedy != checker.MoreService {
 		return r, nil
 	}
 	r.Discard()
@@ -296,7 +296,7 @@ func (s *sweeper) runAtBearableRate(ctx context.Context, seed *SeedRun, setup ru
 	drawn := setup.Rate
 	setup.Rate = rates[0]
 	r, err = s.runSetup(ctx, setup)
-	if err == nil && tally.OutcomeOf(r.Result.Checks) != tally.Starved { // otherwise the rate was not the cause
+	if err == nil && tally.OutcomeOf(r.Result.Checks) != tally.Inconclusive { // otherwise the rate was not the cause
 		seed.Untested = append(seed.Untested, fmt.Sprintf("Some seeds were repeated with %v operations a second, because "+
 			"the store hardly served at their own rate, such as %v.", setup.Rate, drawn))
 	}
@@ -341,5 +341,5 @@ func repeatCommand(command cmdline.Command, t harness.Test) cmdline.Command {
 
 // run makes one of the runs of a seed.
 func (s *sweeper) run(ctx context.Context, spec experiment.Spec) (*experiment.Run, error) {
-	return s.loop.Runner.Run(ctx, spec, experiment.Silent{})
+	return s.loop.Runner.Run(ctx, spec, experiment.NopObserver{})
 }

@@ -142,7 +142,7 @@ func TestASeedThatStarvesAtAHighRateIsRepeatedAtTheLowest(t *testing.T) {
 	w, sys := newSweep(t, 1, 20)
 	reported, err := play(t, w, sys, &experiment.Loop{}, func(spec experiment.Spec) outcome {
 		if spec.Test.Rate > rates[0] {
-			return experimenttest.Starves()
+			return experimenttest.IsInconclusive()
 		}
 		return experimenttest.Passes()
 	})
@@ -267,7 +267,7 @@ func TestOneSlowSeedDoesNotDefeatTheBudgetOfASweep(t *testing.T) {
 		require.Equal(t, loop.Deadline, time.Now())
 
 		for _, r := range reported {
-			require.Equal(t, r.Seed == 2, r.HasOverstayed() && r.IsKept())
+			require.Equal(t, r.Seed == 2, r.TimedOut() && r.IsKept())
 		}
 		require.Len(t, reported, 31)
 	})

@@ -24,7 +24,7 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 	for _, op := range essential {
 		claims = append(claims, op.Claim())
 		op.In.Key = ""
-		results = append(results, fmt.Sprintf("%s's %s%s", op.Who(), op, op.On())) // users' scripts match on "read = 3"
+		results = append(results, fmt.Sprintf("%s's %s%s", op.ClientName(), op, op.On())) // users' scripts match on "read = 3"
 	}
 	isShort := len(essential) <= resultsMax
 
@@ -56,7 +56,7 @@ func Plainly(e checker.Core, essential []history.Op, why string) []string {
 func AboutFaults(e checker.Core) []string {
 	const most = 3
 	var sentences []string
-	var last *history.Span
+	var last *history.FaultInterval
 	for i, s := range e.Faults {
 		switch {
 		case s.To < e.Culprit.Invoke:
@@ -82,7 +82,7 @@ var recoveryVerbs = map[string]string{
 }
 
 // describeHealing returns a sentence on the end of a fault whose healing began before the culprit.
-func describeHealing(s history.Span, culprit history.Op) string {
+func describeHealing(s history.FaultInterval, culprit history.Op) string {
 	var nodes []string
 	for target := range s.Targets.Elements() {
 		name, _ := target.Text()
@@ -100,7 +100,7 @@ func describeHealing(s history.Span, culprit history.Op) string {
 	}
 }
 
-func describeOverlap(s history.Span, culprit history.Op) string {
+func describeOverlap(s history.FaultInterval, culprit history.Op) string {
 	if s.From > culprit.Invoke {
 		return fmt.Sprintf("The %s began %s the %s did.",
 			faultName(s), textfmt.RelativeTime(s.Start-culprit.Start, "after"), culprit.In.F.Noun())
@@ -115,7 +115,7 @@ func describeOverlap(s history.Span, culprit history.Op) string {
 }
 
 // faultName names a fault, as in "partition 'n1 cut off from n2'" or "fault 'kill n2'".
-func faultName(s history.Span) string {
+func faultName(s history.FaultInterval) string {
 	kind, text := "fault", s.Text
 	if s.Kind == "partition" {
 		kind, text = s.Kind, strings.TrimLeft(strings.TrimPrefix(text, s.Kind), ": ")

@@ -50,7 +50,7 @@ func Register() porcupine.Model {
 func Operations(ops []history.Op) []porcupine.Operation {
 	seen := map[history.Value]bool{}
 	for _, op := range ops {
-		if op.Outcome == history.OK && op.Looked() {
+		if op.Outcome == history.OK && op.WasReadOnly() {
 			seen[op.Out.Value] = true
 		} else if op.In.F == history.CAS && op.Outcome != history.Failed {
 			seen[op.In.Expect] = true // it has swapped, or may have

@@ -79,7 +79,7 @@ func (Model) Hints() model.Hints[bool] {
 // value is 1, then write(1) becomes write([It]), and write(2) becomes write([Other]). If the register starts
 // out holding value, the result begins with a synthetic write of that value.
 //
-// Each operation must amount to a read, a write or a compare-and-set, which model.Knows(m, ops) checks.
+// Each operation must amount to a read, a write or a compare-and-set, which model.Supports(m, ops) checks.
 func Of[S comparable](m model.Cell[S], ops []history.Op, value S) []history.Op {
 	name := func(v S) history.Value {
 		if v == value {

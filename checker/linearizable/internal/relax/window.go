@@ -40,7 +40,7 @@ func ValueWindow[S comparable](m model.Cell[S], ops []history.Op, value S, from,
 // illegal.
 //
 // ops must be sorted by Invoke. Each operation must amount to a read, a write or a compare-and-set, which
-// model.Knows(m, ops) checks.
+// model.Supports(m, ops) checks.
 func CellWindow[S comparable](m model.Cell[S], ops []history.Op, from, to int) *search.Frontier {
 	var list []history.Op
 	for _, op := range overlapping(ops, from, to) {

@@ -69,7 +69,7 @@ func (w *windows) Reached() int { return engine.Unreached }
 func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answer {
 	if w.lead != nil {
 		if w.lead.Over {
-			return engine.Silent
+			return engine.GaveUp
 		}
 		if w.at != w.lead.Events {
 			// This engine looks for a violation only where the search of the whole history is stuck. That
@@ -85,7 +85,7 @@ func (w *windows) Turn(ctx context.Context, steps int, bytes int64) engine.Answe
 		if w.Current == nil {
 			w.at++
 			if w.at >= len(w.Events) {
-				return engine.Silent
+				return engine.GaveUp
 			}
 			w.openWindow(w.First)
 			steps-- // so that the turn ends even if no window opens

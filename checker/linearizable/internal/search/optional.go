@@ -21,7 +21,7 @@ func Free(
 	some := make([]history.Op, 0, len(ops))
 	optional := make([]bool, 0, len(ops))
 	for i, op := range ops {
-		hasNoEffect := op.Outcome == history.Failed || op.In.F.Looks()
+		hasNoEffect := op.Outcome == history.Failed || op.In.F.IsRead()
 		if free[i] && hasNoEffect {
 			continue
 		}

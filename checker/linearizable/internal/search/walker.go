@@ -69,7 +69,7 @@ func newWalker(o engine.Object, t *Timeline) *walker {
 		firstToEnd: slices.Repeat([]int32{none}, len(t.crashedOf)),
 	}
 	w.stepCache = make([]cachedStep, 1<<min(12, bits.Len(uint(4*len(t.Ops)))))
-	w.isCell = o.Knows(t.Ops)
+	w.isCell = o.Supports(t.Ops)
 	w.lookahead = newLookahead(w.states, t.Ops)
 	w.observing, w.blind, w.extending = make([]uint64, w.masks), make([]uint64, w.masks), make([]uint64, w.masks)
 	return w

@@ -118,7 +118,7 @@ type sweep struct {
 
 // sweepResult is the result of one attempt to find a legal order for a counter that only rises.
 type sweepResult struct {
-	engine.Answer // Silent if it has no answer, and Undecided if it has run out of resources
+	engine.Answer // GaveUp if it has no answer, and Undecided if it has run out of resources
 	order         []int
 	lastEnd       int // unless Legal: the last completion among the reads that it tried to reach
 }
@@ -167,7 +167,7 @@ func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 			r.Answer = engine.Illegal
 			return r
 		case i <= widenedUntil:
-			r.Answer = engine.Silent
+			r.Answer = engine.GaveUp
 			return r
 		default: // The beam probably dropped the right selection recently, so go back and widen it.
 			w.width, widenedUntil = retryWidening*width, i
@@ -180,7 +180,7 @@ func (s *Sums) sweep(readGroups []readGroup, width int) (r sweepResult) {
 		}
 	}
 	if width == relaxedMode {
-		return sweepResult{Answer: engine.Silent}
+		return sweepResult{Answer: engine.GaveUp}
 	}
 	return sweepResult{Answer: engine.Legal, order: w.order()}
 }

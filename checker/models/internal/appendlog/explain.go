@@ -53,7 +53,7 @@ func explainSkip(appended, poll history.Op, v history.Value) *prose.Narrative {
 		return nil
 	}
 	return prose.Tell(fmt.Sprintf("%s was acknowledged, but %s's poll%s skipped %s and returned %s instead",
-		appended.Request(), poll.Who(), poll.On(), appended.In.Value, v))
+		appended.Request(), poll.ClientName(), poll.On(), appended.In.Value, v))
 }
 
 // explainOffsets returns sentences that explain why the operations in essential show impossible log offsets.
@@ -100,7 +100,7 @@ func describeEntry(op history.Op, v history.Value) string {
 	if op.In.F == history.Append {
 		verb = "put"
 	}
-	return fmt.Sprintf("%s%s %s %s", op.Who(), op.On(), verb, v)
+	return fmt.Sprintf("%s%s %s %s", op.ClientName(), op.On(), verb, v)
 }
 
 // explainMovedEntry explains two operations that show an entry at different offsets, although it had only one append.

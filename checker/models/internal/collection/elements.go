@@ -38,21 +38,21 @@ func ExplainElements(ops, essential []history.Op, put string) *prose.Narrative {
 	before, read := essential[0], essential[1]
 	found := inspect.ReturnedElements(read)
 	when := textfmt.RelativeTime(read.Start-before.End, "before") + " the " + read.In.F.Noun() + " began"
-	claim := fmt.Sprintf("%s's %s%s", read.Who(), read.In.F.Noun(), read.On())
+	claim := fmt.Sprintf("%s's %s%s", read.ClientName(), read.In.F.Noun(), read.On())
 	switch {
 	case inspect.IsRemoval(read) && len(found) > 0: // taking one element does not show that another is missing
 		return nil
 	case inspect.IsRemoval(read) && inspect.AddsElement(before.In.F):
 		return prose.Tell(fmt.Sprintf("%s found nothing, but %s had %s %s%s %s, and nobody can have taken it",
-			claim, before.Who(), put, before.In.Value, before.On(), when))
+			claim, before.ClientName(), put, before.In.Value, before.On(), when))
 	case inspect.AddsElement(before.In.F) && !slices.Contains(found, before.In.Value):
 		return prose.Tell(fmt.Sprintf("%s lacks %s, which %s had %s%s %s",
-			claim, before.In.Value, before.Who(), put, before.On(), when))
+			claim, before.In.Value, before.ClientName(), put, before.On(), when))
 	case read.In.F == history.Read && before.In.F == history.Read:
 		for _, v := range inspect.ReturnedElements(before) {
 			if !slices.Contains(found, v) {
 				return prose.Tell(fmt.Sprintf("%s lacks %s, which %s's read%s had returned %s",
-					claim, v, before.Who(), before.On(), when))
+					claim, v, before.ClientName(), before.On(), when))
 			}
 		}
 	}
@@ -70,11 +70,11 @@ func explainMissingInitial(ops []history.Op, read history.Op) *prose.Narrative {
 	for _, op := range ops {
 		if model.IsStep(op) && !slices.Contains(found, op.In.Value) {
 			gone := ""
-			if !read.In.F.Looks() {
+			if !read.In.F.IsRead() {
 				gone = ", and nobody can have taken it"
 			}
 			return prose.Tell(fmt.Sprintf("%s's %s%s lacks %s, which was there from the beginning%s",
-				read.Who(), read.In.F.Noun(), read.On(), op.In.Value, gone))
+				read.ClientName(), read.In.F.Noun(), read.On(), op.In.Value, gone))
 		}
 	}
 	return nil
@@ -90,7 +90,7 @@ func ExplainDuplicate(ops, essential []history.Op, put string) *prose.Narrative 
 	for _, v := range inspect.ReturnedElements(last) {
 		returned, added := 0, 0
 		for _, op := range essential {
-			if op.ID == last.ID || !op.In.F.Looks() {
+			if op.ID == last.ID || !op.In.F.IsRead() {
 				returned += countOf(inspect.ReturnedElements(op), v)
 			}
 			if op.ID != last.ID && !slices.Contains(inspect.ReturnedElements(op), v) {
@@ -103,13 +103,13 @@ func ExplainDuplicate(ops, essential []history.Op, put string) *prose.Narrative 
 				added++
 			}
 		}
-		claim := fmt.Sprintf("%s's %s%s returned %s", last.Who(), last.In.F.Noun(), last.On(), v)
+		claim := fmt.Sprintf("%s's %s%s returned %s", last.ClientName(), last.In.F.Noun(), last.On(), v)
 		if last.In.F == history.Poll {
 			claim = fmt.Sprintf("%s returned %s", last.Request(), v)
 		}
 		switch {
 		case returned <= added:
-		case last.In.F.Looks() && len(essential) > 1:
+		case last.In.F.IsRead() && len(essential) > 1:
 		case added == 0:
 			unwritten := prose.Tell(fmt.Sprintf("%s, which nobody had %s%s", claim, put, prose.KeyPhrase("to", last)))
 			return cmp.Or(prose.ExplainFailedWrite(claim, ops, last, v), unwritten)
@@ -118,8 +118,8 @@ func ExplainDuplicate(ops, essential []history.Op, put string) *prose.Narrative 
 				claim, prose.FormatTimes(returned), put, prose.FormatTimes(added)))
 		default:
 			times := prose.FormatTimes(returned) + ", to " + prose.ListClients(essential)
-			if allFromClient(last.Who(), essential) {
-				times = "to " + last.Who() + " " + prose.FormatTimes(returned)
+			if allFromClient(last.ClientName(), essential) {
+				times = "to " + last.ClientName() + " " + prose.FormatTimes(returned)
 			}
 			return prose.Tell(fmt.Sprintf("%s was returned %s, but it had been %s %s by then",
 				v, times, put, prose.FormatTimes(added)))
@@ -139,5 +139,5 @@ func countOf(values []history.Value, v history.Value) (n int) {
 
 // allFromClient reports whether the named client issued all the operations.
 func allFromClient(name string, ops []history.Op) bool {
-	return !slices.ContainsFunc(ops, func(op history.Op) bool { return op.Who() != name })
+	return !slices.ContainsFunc(ops, func(op history.Op) bool { return op.ClientName() != name })
 }

@@ -24,7 +24,7 @@ func explainIncomparableReads(a, b history.Op) *prose.Narrative {
 	}
 	return prose.Tell(fmt.Sprintf("%s's read%s returned %s without %s, and %s's read%s returned %s without %s: "+
 		"whichever read came first, the other one misses an element",
-		a.Who(), a.On(), x, y, b.Who(), b.On(), y, x))
+		a.ClientName(), a.On(), x, y, b.ClientName(), b.On(), y, x))
 }
 
 // ExplainAppendOrder describes a read that shows two elements in the wrong order. For example, it returned
@@ -55,9 +55,9 @@ func ExplainAppendOrder(ops []history.Op, read history.Op, places map[history.Va
 		})
 		if last != nil && places[last.In.Value] > at {
 			return prose.Tell(fmt.Sprintf("%s returned %s before %s, but %s had appended %s%s %s %s appended %s%s",
-				read.Subject(), op.In.Value, last.In.Value, last.Who(), last.In.Value,
+				read.Subject(), op.In.Value, last.In.Value, last.ClientName(), last.In.Value,
 				last.On(),
-				textfmt.RelativeTime(op.Start-last.End, "before"), op.Who(), op.In.Value, op.On()),
+				textfmt.RelativeTime(op.Start-last.End, "before"), op.ClientName(), op.In.Value, op.On()),
 			).About(read, *last, *op)
 		}
 		open = append(open, op)
@@ -83,14 +83,14 @@ func explainMissingElements(essential []history.Op) *prose.Narrative {
 		added[op.In.Value]++
 	}
 	why := ""
-	if !last.In.F.Looks() {
+	if !last.In.F.IsRead() {
 		why = ", and not all of it can have been taken"
 	}
 	for v, times := range added {
 		if countOf(found, v) < times {
 			return prose.Tell(fmt.Sprintf(
 				"%s's %s%s missed an element: %s had been acknowledged before the %s began%s",
-				last.Who(), last.In.F.Noun(), last.On(), prose.ListRequests(others), last.In.F.Noun(), why),
+				last.ClientName(), last.In.F.Noun(), last.On(), prose.ListRequests(others), last.In.F.Noun(), why),
 			).About(last).About(prose.ListedOps(others)...)
 		}
 	}

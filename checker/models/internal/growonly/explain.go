@@ -43,6 +43,6 @@ func explainDivergentReads(ops, essential []history.Op) *prose.Narrative {
 	}
 	return prose.Tell(fmt.Sprintf("%s's read%s returned %s, and %s's read%s returned %s, "+
 		"but elements are appended at the end: one of these lists has to begin with the other",
-		essential[0].Who(), essential[0].On(), inspect.FindOriginal(ops, essential[0]).Out.Value,
-		essential[1].Who(), essential[1].On(), inspect.FindOriginal(ops, essential[1]).Out.Value))
+		essential[0].ClientName(), essential[0].On(), inspect.FindOriginal(ops, essential[0]).Out.Value,
+		essential[1].ClientName(), essential[1].On(), inspect.FindOriginal(ops, essential[1]).Out.Value))
 }

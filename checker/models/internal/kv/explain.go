@@ -61,7 +61,7 @@ func Explain(ops, essential []history.Op, culprit history.Op) *prose.Narrative {
 		return nil
 	case appends(before) && !strings.Contains(text, piece):
 		return prose.Tell(fmt.Sprintf("%s without %s, which %s had appended%s %s the %s began",
-			prose.DescribeObservation(last, found), before.In.Value, before.Who(), before.On(),
+			prose.DescribeObservation(last, found), before.In.Value, before.ClientName(), before.On(),
 			textfmt.RelativeTime(last.Start-before.End, "before"), last.In.F.Noun()))
 	case known && !appends(before):
 		return prose.Tell(fmt.Sprintf("%s after %s, and nothing in between can have made the one of the other",

@@ -28,13 +28,13 @@ func explainLockImbalance(essential []history.Op) *prose.Narrative {
 	lock := prose.ObjectName("lock", last)
 	switch {
 	case inspect.AllHaveFunc(essential, history.Acquire) && len(essential) == 1:
-		return prose.Tell(fmt.Sprintf("%s acquired %s, which was held from the beginning", last.Who(), lock))
+		return prose.Tell(fmt.Sprintf("%s acquired %s, which was held from the beginning", last.ClientName(), lock))
 	case inspect.AllHaveFunc(essential, history.Acquire) && len(essential) == 2 && inspect.Precedes(essential[0], last):
 		return prose.Tell(
 			fmt.Sprintf("%s was held twice: %s still held it when %s",
-				lock, essential[0].Who(), describeAcquire(essential[0], last)),
+				lock, essential[0].ClientName(), describeAcquire(essential[0], last)),
 			fmt.Sprintf("%s's acquire%s had ended %s, and nobody can have released it in between",
-				essential[0].Who(), essential[0].On(), prose.DescribeGap(essential[0], last)),
+				essential[0].ClientName(), essential[0].On(), prose.DescribeGap(essential[0], last)),
 		)
 	case inspect.AllHaveFunc(essential, history.Acquire) && len(essential) == 2:
 		return prose.Tell(fmt.Sprintf(
@@ -45,7 +45,7 @@ func explainLockImbalance(essential []history.Op) *prose.Narrative {
 			"%s was held twice: %s acquired it, and fewer than %d releases can have taken effect in between",
 			lock, prose.ListClients(essential), len(essential)-1))
 	case inspect.AllHaveFunc(essential, history.Release) && len(essential) == 1:
-		return prose.Tell(fmt.Sprintf("%s released %s, which nobody held", last.Who(), lock))
+		return prose.Tell(fmt.Sprintf("%s released %s, which nobody held", last.ClientName(), lock))
 	case inspect.AllHaveFunc(essential, history.Release) && len(essential) == 2:
 		return prose.Tell(fmt.Sprintf(
 			"%s was released twice: %s released it, and nobody can have acquired it in between",
@@ -64,10 +64,10 @@ func explainLockImbalance(essential []history.Op) *prose.Narrative {
 //	"process 2 acquired it"   if the clients differ
 //	"it acquired it again"    if the client is the same
 func describeAcquire(a, b history.Op) string {
-	if a.Who() == b.Who() {
+	if a.ClientName() == b.ClientName() {
 		return "it acquired it again"
 	}
-	return b.Who() + " acquired it"
+	return b.ClientName() + " acquired it"
 }
 
 // ExplainOwnedMutex puts a violation into words. It points out the clients that held the mutex at the same time, or a
@@ -83,10 +83,10 @@ func ExplainOwnedMutex(essential []history.Op, ownerOf func(history.Op) history.
 		return explainLockImbalance(essential)
 	case len(essential) == 1 && last.In.F == history.Release:
 		return prose.Tell(fmt.Sprintf("%s released %s as %s, which did not hold it",
-			last.Who(), lock, last.In.Value))
+			last.ClientName(), lock, last.In.Value))
 	case len(essential) == 2 && releasesForeignLock(essential[0], last, ownerOf):
 		return prose.Tell(fmt.Sprintf("%s released %s as %s, which did not hold it: %s had acquired it as %s",
-			last.Who(), lock, last.In.Value, essential[0].Who(), ownerOf(essential[0])))
+			last.ClientName(), lock, last.In.Value, essential[0].ClientName(), ownerOf(essential[0])))
 	default:
 		return nil
 	}
@@ -151,10 +151,10 @@ func explainTokens(kind string, essential []history.Op) *prose.Narrative {
 		switch {
 		case last.In.F == history.Acquire && last.Out.Value != history.Absent && !isToken:
 			return prose.Tell(fmt.Sprintf("%s gave %s the token %s, but a token is a whole number above 0",
-				lock, last.Who(), last.Out.Value))
+				lock, last.ClientName(), last.Out.Value))
 		case last.In.F == history.Release && known:
 			return prose.Tell(fmt.Sprintf("%s released %s with token %d, which nobody held",
-				last.Who(), lock, late))
+				last.ClientName(), lock, late))
 		}
 		return nil
 	}
@@ -162,7 +162,7 @@ func explainTokens(kind string, essential []history.Op) *prose.Narrative {
 		did := map[history.Func]string{history.Acquire: "acquired", history.Release: "released"}[essential[1].In.F]
 		return prose.Tell(fmt.Sprintf(
 			"%s released %s with token %d, which was out of date: %s had %s it after %s got that token",
-			last.Who(), lock, late, essential[1].Who(), did, essential[0].Who()))
+			last.ClientName(), lock, late, essential[1].ClientName(), did, essential[0].ClientName()))
 	}
 	early, knownToo := token(essential[0])
 	if len(essential) > 2 || !known || !knownToo {
@@ -175,23 +175,23 @@ func explainTokens(kind string, essential []history.Op) *prose.Narrative {
 	case y == history.Acquire && inspect.Precedes(essential[0], last) && late <= early:
 		return prose.Tell(fmt.Sprintf(
 			"%s gave %s token %d after %s had %s token %d: each token has to be greater than all before",
-			lock, last.Who(), late, essential[0].Who(), did, early))
+			lock, last.ClientName(), late, essential[0].ClientName(), did, early))
 	case x == history.Release && y == history.Release && early == late:
 		return prose.Tell(fmt.Sprintf("%s was released twice with token %d: by %s",
 			lock, late, prose.ListClients(essential)))
 	case y == history.Release && inspect.Precedes(essential[0], last) && late < early:
 		return prose.Tell(fmt.Sprintf("%s released %s with token %d, which was out of date: %s had %s token %d before",
-			last.Who(), lock, late, essential[0].Who(), did, early))
+			last.ClientName(), lock, late, essential[0].ClientName(), did, early))
 	case x == history.Acquire && y == history.Release && inspect.Precedes(essential[0], last):
 		return prose.Tell(fmt.Sprintf("%s released %s with token %d, which nobody can have got: %s had got token %d",
-			last.Who(), lock, late, essential[0].Who(), early))
+			last.ClientName(), lock, late, essential[0].ClientName(), early))
 	case x != y && late != early:
 		got, gave := essential[0], last
 		if x == history.Release {
 			got, gave = last, essential[0]
 		}
 		return prose.Tell(fmt.Sprintf("%s released %s with token %s, which nobody can have held then: %s got token %s",
-			gave.Who(), lock, gave.In.Value, got.Who(), got.Out.Value))
+			gave.ClientName(), lock, gave.In.Value, got.ClientName(), got.Out.Value))
 	default:
 		return explainSmallToken(lock, essential)
 	}
@@ -221,5 +221,5 @@ func explainSmallToken(lock string, essential []history.Op) *prose.Narrative {
 	}
 	return prose.Tell(fmt.Sprintf(
 		"%s gave %s token %s, which is too small: %s had acquired or released it with tokens of their own before",
-		lock, last.Who(), last.Out.Value, prose.ListClients(others)))
+		lock, last.ClientName(), last.Out.Value, prose.ListClients(others)))
 }

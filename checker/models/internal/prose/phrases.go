@@ -47,14 +47,14 @@ func KeyPhrase(preposition string, op history.Op) string {
 // DescribeGap describes the gap from a's end to b's start: "312 ms before process 6's read on n2 began".
 func DescribeGap(a, b history.Op) string {
 	return fmt.Sprintf("%s %s's %s%s began",
-		textfmt.RelativeTime(b.Start-a.End, "before"), b.Who(), b.In.F.Noun(), b.On())
+		textfmt.RelativeTime(b.Start-a.End, "before"), b.ClientName(), b.In.F.Noun(), b.On())
 }
 
 // ListClients names the clients of some operations: "processes 5, 6 and 7", "clients a and b".
 func ListClients(ops []history.Op) string {
 	var all []string
 	for _, op := range ops {
-		if name := op.Who(); !slices.Contains(all, name) {
+		if name := op.ClientName(); !slices.Contains(all, name) {
 			all = append(all, name)
 		}
 	}
@@ -79,7 +79,7 @@ func DescribeResult(op history.Op, v history.Value) string {
 	if op.In.F == history.CAS {
 		verb = "found"
 	}
-	return fmt.Sprintf("%s's %s%s had %s %s", op.Who(), op.In.F.Noun(), op.On(), verb, v)
+	return fmt.Sprintf("%s's %s%s had %s %s", op.ClientName(), op.In.F.Noun(), op.On(), verb, v)
 }
 
 // DescribeObservation returns a clause stating that op observed v, with the verb that fits op: "returned v",

@@ -70,7 +70,7 @@ func explainSkippedElement(
 	}
 	return prose.Tell(fmt.Sprintf("%s's %s%s returned %s, but %s, %s, was in the queue: "+
 		"%s had enqueued it%s %s the %s began, and nobody can have taken it",
-		dequeue.Who(), dequeue.In.F.Noun(), dequeue.On(), dequeue.Out.Value, enqueue.In.Value, why,
-		enqueue.Who(), enqueue.On(), textfmt.RelativeTime(dequeue.Start-enqueue.End, "before"),
+		dequeue.ClientName(), dequeue.In.F.Noun(), dequeue.On(), dequeue.Out.Value, enqueue.In.Value, why,
+		enqueue.ClientName(), enqueue.On(), textfmt.RelativeTime(dequeue.Start-enqueue.End, "before"),
 		dequeue.In.F.Noun()))
 }

@@ -188,7 +188,7 @@ func (e explanation) explainLostUpdate() *prose.Narrative {
 	}
 
 	for _, op := range e.essential {
-		if op.Looked() {
+		if op.WasReadOnly() {
 			headline += "; " + prose.DescribeObservation(op, op.Out.Value)
 		}
 	}
@@ -226,7 +226,7 @@ func (e explanation) explainOppositeOrders() *prose.Narrative {
 	}
 	a, b := e.essential[0], e.essential[1]
 	first, second := e.originOf(a), e.originOf(b)
-	if !a.Looked() || !b.Looked() || first.In.F == "" || second.In.F == "" || first.ID == second.ID {
+	if !a.WasReadOnly() || !b.WasReadOnly() || first.In.F == "" || second.In.F == "" || first.ID == second.ID {
 		return nil
 	}
 

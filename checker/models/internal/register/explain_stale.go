@@ -142,7 +142,7 @@ func (e explanation) describeLateSwap(observer history.Op, found history.Value, 
 		fmt.Sprintf("%s, although %s had been acknowledged, and %s cannot have succeeded after that",
 			prose.DescribeObservation(observer, found), write.Request(), swap.Request()),
 		fmt.Sprintf("either %s was stored when the register %s, or %s got an outdated result",
-			swap.In.Value, unexpected, observer.Who()),
+			swap.In.Value, unexpected, observer.ClientName()),
 	).About(observer, write, swap)
 }
 

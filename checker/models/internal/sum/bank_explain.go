@@ -22,14 +22,14 @@ func ExplainBank(ops, essential []history.Op, total TotalFunc) *prose.Narrative 
 	if last.In.F != history.Read || !isRead {
 		return nil
 	}
-	claim := fmt.Sprintf("%s's read%s found %s", last.Who(), last.On(), last.Out.Value)
+	claim := fmt.Sprintf("%s's read%s found %s", last.ClientName(), last.On(), last.Out.Value)
 	reads := inspect.FilterByFunc(essential, history.Read)
 	was, fromRead, known := bankTotal(ops, reads[0], total)
 	showsTotal := len(reads) == 2 || (len(reads) < 2 && !fromRead) // known from a second read or the initial balances
 	if known && is != was && showsTotal {
 		source := "the accounts began with"
 		if fromRead {
-			source = fmt.Sprintf("%s's read%s found", reads[0].Who(), reads[0].On())
+			source = fmt.Sprintf("%s's read%s found", reads[0].ClientName(), reads[0].On())
 		}
 		change := fmt.Sprintf("%d went missing", was-is)
 		if is > was {
@@ -50,12 +50,12 @@ func ExplainBank(ops, essential []history.Op, total TotalFunc) *prose.Narrative 
 		outside := func(op history.Op) bool { return !inspect.Precedes(first, op) || !inspect.Precedes(op, last) }
 		if len(moved) > 0 && !slices.ContainsFunc(moved, outside) {
 			return prose.Tell(fmt.Sprintf("%s after %s's read%s had found %s, but %s had been acknowledged in "+
-				"between, and no other transfers make up for that", claim, first.Who(), first.On(),
+				"between, and no other transfers make up for that", claim, first.ClientName(), first.On(),
 				first.Out.Value, prose.ListRequests(moved))).About(reads...).About(prose.ListedOps(moved)...)
 		}
 		return prose.Tell(fmt.Sprintf(
 			"%s, and %s's read%s found %s: no combination of transfers leads from one to the other%s",
-			claim, first.Who(), first.On(), first.Out.Value, together)).About(reads...).About(prose.ListedOps(moved)...)
+			claim, first.ClientName(), first.On(), first.Out.Value, together)).About(reads...).About(prose.ListedOps(moved)...)
 	default:
 		return nil
 	}

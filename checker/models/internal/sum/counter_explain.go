@@ -23,7 +23,7 @@ func ExplainCounter(ops, essential []history.Op) *prose.Narrative {
 		return nil
 	case !isNumber:
 		return prose.Tell(fmt.Sprintf("%s's read of %s returned %s, which is not a whole number",
-			last.Who(), prose.ObjectName("counter", last), last.Out.Value))
+			last.ClientName(), prose.ObjectName("counter", last), last.Out.Value))
 	case len(reads) == 1:
 		return explainSum(ops, essential, last, found)
 	case len(reads) == 2 && inspect.Precedes(reads[0], reads[1]):
@@ -39,7 +39,7 @@ func explainSum(ops, essential []history.Op, read history.Op, found int64) *pros
 	// The counter's value is the amount by which it has changed since an imaginary read before the history began.
 	least, most, cited := changeBounds(ops, essential, history.Op{Invoke: -1, Complete: -1}, read)
 	claim := fmt.Sprintf("%s's read of %s%s returned %s",
-		read.Who(), prose.ObjectName("counter", read), read.On(), read.Out.Value)
+		read.ClientName(), prose.ObjectName("counter", read), read.On(), read.Out.Value)
 	say := func(sentence string) *prose.Narrative {
 		return prose.Tell(sentence).About(read).About(prose.ListedOps(cited)...)
 	}
@@ -71,7 +71,7 @@ func explainStep(ops, essential []history.Op, before, read history.Op) *prose.Na
 	least, most, cited := changeBounds(ops, essential, before, read)
 	found, _ := inspect.ParseCounter(read.Out.Value)
 	claim := fmt.Sprintf("%s's read of %s%s returned %d after %s's read%s had returned %d",
-		read.Who(), prose.ObjectName("counter", read), read.On(), found, before.Who(), before.On(), was)
+		read.ClientName(), prose.ObjectName("counter", read), read.On(), found, before.ClientName(), before.On(), was)
 	also := ""
 	if len(cited) > 0 {
 		also = ", with " + prose.ListRequests(cited)

@@ -38,7 +38,7 @@ func Decide(ctx context.Context, ops []history.Op) (d model.Decision, applies bo
 		return d, true
 	}
 	e := isolation.Examine(s.lists)
-	v := e.Judge(ctx, isolation.StrictSerializable)[0]
+	v := e.CheckLevels(ctx, isolation.StrictSerializable)[0]
 	if v.Status == checker.Invalid {
 		f := e.Explain(ctx, v)
 		return s.toDecision(s.lists, f), ctx.Err() == nil
@@ -53,7 +53,7 @@ func Decide(ctx context.Context, ops []history.Op) (d model.Decision, applies bo
 	// legal. Leave violations to the general linearizability search, which finds smaller proofs.
 	registers := s.transactions(registerKey)
 	registers.Partial = true // if values repeat, leave the history to the linearizability search
-	v = isolation.Judge(ctx, registers, isolation.StrictSerializable)[0]
+	v = isolation.CheckLevels(ctx, registers, isolation.StrictSerializable)[0]
 	return model.Decision{Legal: true}, v.Status == checker.Valid
 }
 
@@ -65,7 +65,7 @@ func Order(ctx context.Context, ops []history.Op) (order []int) {
 	if !s.allOfKind(listKey) {
 		some = s.transactions(registerKey)
 	}
-	v := isolation.Judge(ctx, some, isolation.StrictSerializable)[0]
+	v := isolation.CheckLevels(ctx, some, isolation.StrictSerializable)[0]
 	if v.Status != checker.Valid {
 		return nil
 	}

@@ -59,9 +59,9 @@ func storerOf(h *txn.History, op txn.Op) int32 {
 }
 
 func describeRefutation(
-	ops []history.Op, h *txn.History, e *isolation.Examination, f isolation.Refutation,
+	ops []history.Op, h *txn.History, e *isolation.Analysis, f isolation.Refutation,
 ) (sentences []string, named []history.Op) {
-	sentences = e.Sentences(f, func(i int32) string { return ops[positionOf(h, i)].Who() })
+	sentences = e.Sentences(f, func(i int32) string { return ops[positionOf(h, i)].ClientName() })
 	for _, i := range f.Core {
 		named = append(named, ops[positionOf(h, i)])
 	}

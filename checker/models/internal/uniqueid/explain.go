@@ -29,11 +29,11 @@ func Explain(ops []history.Op, culprit history.Op) *prose.Narrative {
 		pair := []history.Op{rival, culprit}
 		slices.SortStableFunc(pair, func(a, b history.Op) int { return a.Invoke - b.Invoke })
 		return prose.Tell(fmt.Sprintf("name %s was given twice: to %s%s and to %s%s",
-			culprit.Out.Value, pair[0].Who(), pair[0].On(), pair[1].Who(), pair[1].On())).About(pair...)
+			culprit.Out.Value, pair[0].ClientName(), pair[0].On(), pair[1].ClientName(), pair[1].On())).About(pair...)
 	case culprit.Out.Value == history.Absent:
-		return prose.Tell(fmt.Sprintf("%s was given no name", culprit.Who())).About(culprit)
+		return prose.Tell(fmt.Sprintf("%s was given no name", culprit.ClientName())).About(culprit)
 	default:
 		return prose.Tell(fmt.Sprintf("name %s was given to %s%s, but it had been given before the history began",
-			culprit.Out.Value, culprit.Who(), culprit.On())).About(culprit)
+			culprit.Out.Value, culprit.ClientName(), culprit.On())).About(culprit)
 	}
 }

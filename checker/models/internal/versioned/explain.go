@@ -62,7 +62,7 @@ func explainRevisions(essential []history.Op) *prose.Narrative {
 func describeRevision(op history.Op, v history.Value) string {
 	if _, stored := inspect.StoredValue(op); stored {
 		return fmt.Sprintf("%s's %s of %s%s made revision %d",
-			op.Who(), op.In.F.Noun(), v, op.On(), op.Out.Revision)
+			op.ClientName(), op.In.F.Noun(), v, op.On(), op.Out.Revision)
 	}
-	return fmt.Sprintf("%s's %s%s found %s at revision %d", op.Who(), op.In.F.Noun(), op.On(), v, op.Out.Revision)
+	return fmt.Sprintf("%s's %s%s found %s at revision %d", op.ClientName(), op.In.F.Noun(), op.On(), v, op.Out.Revision)
 }

@@ -52,7 +52,7 @@ func watchName(op history.Op) string {
 	if op.In.Key != "" {
 		of = " of " + history.ShowKey(op.In.Key)
 	}
-	return fmt.Sprintf("%s's watch%s after revision %s%s", op.Who(), of, op.In.Value, op.On())
+	return fmt.Sprintf("%s's watch%s after revision %s%s", op.ClientName(), of, op.In.Value, op.On())
 }
 
 // explainWatchOrder describes a watch that returned revisions out of order, or that returned a revision which is not

@@ -67,7 +67,7 @@ func newRevisions(ops []history.Op) (r *revisions, violation *model.Decision, ap
 		r.at[i] = noIndex
 		switch v, onlyObserved := accessedValue(op); {
 		case op.Outcome == history.Failed:
-		case op.Outcome == history.Unknown && op.In.F.Looks():
+		case op.Outcome == history.Unknown && op.In.F.IsRead():
 		case op.In.F == history.Watch:
 			if d := r.recordWatch(i, numbers); violation == nil {
 				violation = d

@@ -93,7 +93,7 @@ func (l *CheckLimits) CheckRun(
 	defer shown.Close()
 
 	o := verdict.Options{Limits: l.Checker(), Certificate: certificate, ConfirmViolationsOnly: l.IsSearch}
-	r, err := runcommand.Judge(ctx, dir, workload, o)
+	r, err := runcommand.Check(ctx, dir, workload, o)
 	if r.Verdict == "" {
 		return runcommand.Checked{}, err
 	}
@@ -117,7 +117,7 @@ func CheckAfterRun(cmd *cobra.Command, dir harness.Dir, limits CheckLimits) (run
 
 // Recheck returns [CheckAfterRun] for the further runs with which a runner confirms a failure. Their verdicts count even if
 // their reports cannot be written.
-func (l *CheckLimits) Recheck(cmd *cobra.Command) experiment.Judge {
+func (l *CheckLimits) Recheck(cmd *cobra.Command) experiment.CheckFunc {
 	return func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 		result, err := CheckAfterRun(cmd, dir, *l)
 		return result.Result, err
@@ -130,7 +130,7 @@ const interruptedCheckTime = time.Second
 // RunnerOptions returns the options of a runner that keeps its runs in store, and prints its progress to out.
 func RunnerOptions(out io.Writer, store string, limits CheckLimits) experiment.Options {
 	progress := func(line string) { terminal.PrintLine(out, "%s", line) }
-	return experiment.Options{Store: store, Version: Version, Judge: limits.CheckQuietly, Progress: progress}
+	return experiment.Options{Store: store, Version: Version, Check: limits.CheckQuietly, Progress: progress}
 }
 
 // CheckQuietly checks the run in dir as one of many, and shows no progress.

@@ -124,7 +124,7 @@ failure is shrunk and can be opened in the player.`,
 				return err
 			}
 			out := cmd.OutOrStdout()
-			found, err := w.Judge(cmd.Context(), func(rule string) { fmt.Fprintln(out, "ok:", rule) })
+			found, err := w.Check(cmd.Context(), func(rule string) { fmt.Fprintln(out, "ok:", rule) })
 			if err != nil {
 				return err
 			}

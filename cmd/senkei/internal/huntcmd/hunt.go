@@ -80,9 +80,9 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 
 	// Only a run on real nodes is judged for long enough to show the progress of its checks.
 	f.limits.IsSearch = true
-	h.Judge = f.limits.CheckQuietly
+	h.Check = f.limits.CheckQuietly
 	if !h.IsSimulated() {
-		h.Judge = func(_ context.Context, dir harness.Dir) (harness.Result, error) {
+		h.Check = func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 			result, err := cli.CheckAfterRun(cmd, dir, f.limits)
 			return result.Result, err
 		}

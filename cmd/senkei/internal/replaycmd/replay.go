@@ -192,7 +192,7 @@ func (f *replayFlags) withSession(
 	session, err := replay.Open(cmd.Context(), run, replay.Options{
 		Options:     options,
 		Aside:       func(line string) { terminal.PrintLine(cmd.ErrOrStderr(), "%s", line) },
-		JudgeBranch: f.judgeWithoutReports,
+		CheckBranch: f.checkWithoutReports,
 		Jobs:        cmp.Or(f.Jobs, runtime.NumCPU()),
 	})
 	if errors.Is(err, runcommand.ErrBugNotBuilt) {

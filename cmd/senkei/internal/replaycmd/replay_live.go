@@ -18,11 +18,11 @@ import (
 
 // replayLive repeats a run --tries times. Unlike --seeds, it exits with 0 even if the passes confirm no fix.
 func (f *replayFlags) replayLive(cmd *cobra.Command, s *replay.Session) error {
-	trial, err := s.Trial(cmd.Context(), replay.TrialOptions{})
+	trial, err := s.CheckFix(cmd.Context(), replay.FixCheckOptions{})
 	if err != nil {
 		return err
 	}
-	result, err := f.runTrial(cmd, s.Recording, trial, proof.Limits{Count: f.tries})
+	result, err := f.runFixCheck(cmd, s.Recording, trial, proof.Limits{Count: f.tries})
 	if err != nil {
 		return err
 	}

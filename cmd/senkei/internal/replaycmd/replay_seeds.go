@@ -30,7 +30,7 @@ import (
 	"senkei/internal/run/usage"
 )
 
-// This file implements "senkei replay --seeds" and --save. Package replay prepares the trial, and package proof has
+// This file implements "senkei replay --seeds" and --save. Package replay prepares the fix check, and package proof has
 // the rule.
 
 // autoSeeds is the value of a bare --seeds.
@@ -70,7 +70,7 @@ func parseTrialSeeds(text string) (proof.Limits, error) {
 		"at most %s seeds, all below 2^40", text, textfmt.Number(proof.TriesMax))
 }
 
-// replaySeeds runs the trial of a run or a scenario, and saves the scenario if asked to.
+// replaySeeds runs the fix check of a run or a scenario, and saves the scenario if asked to.
 func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) error {
 	if cmd.Flags().Changed("tries") && cmp.Or(f.seeds, autoSeeds) == autoSeeds {
 		f.seeds = strconv.Itoa(f.tries)
@@ -96,12 +96,12 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) 
 	}
 
 	// A given number of seeds takes as long as it takes.
-	o := replay.TrialOptions{Budget: f.within, NeedsScenario: f.save != ""}
+	o := replay.FixCheckOptions{Budget: f.within, NeedsScenario: f.save != ""}
 	if limits == (proof.Limits{}) {
 		o.Budget = cmp.Or(f.within, replay.TrialTime(run))
 	}
 	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
-		trial, err := s.Trial(cmd.Context(), o)
+		trial, err := s.CheckFix(cmd.Context(), o)
 		if err != nil {
 			return err
 		}
@@ -109,9 +109,9 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) 
 	})
 }
 
-func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.Trial, limits proof.Limits) error {
+func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.FixCheck, limits proof.Limits) error {
 	run := s.Recording
-	result, err := f.runTrial(cmd, run, trial, limits)
+	result, err := f.runFixCheck(cmd, run, trial, limits)
 	if err != nil {
 		return err
 	}
@@ -137,9 +137,9 @@ func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.
 	return cli.ExitWith(conclusion.Status.ExitCode())
 }
 
-// runTrial runs a trial, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
-func (f *replayFlags) runTrial(
-	cmd *cobra.Command, run *recording.Recording, trial *proof.Trial, limits proof.Limits,
+// runFixCheck runs a fix check, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
+func (f *replayFlags) runFixCheck(
+	cmd *cobra.Command, run *recording.Recording, trial *proof.FixCheck, limits proof.Limits,
 ) (*proof.Result, error) {
 	line := terminal.NewStatusLine(cmd.ErrOrStderr())
 	defer line.Erase()
@@ -171,7 +171,7 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	v.Add(verdicttext.RankEssential, "%s", strings.TrimSpace(r.String()+" "+conclusion.Reason))
 	v.Add(verdicttext.RankExplanation, "The failure: %s", run.Target().Line)
 	addTrialNotes(v, r)
-	isInTheWay := conclusion.Status == checker.Invalid || r.Starves() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
+	isInTheWay := conclusion.Status == checker.Invalid || r.IsMostlyInconclusive() || r.MayHideFailure() || r.Tally().Total().Undecided > 0
 	example := r.Example()
 	if example != nil && isInTheWay {
 		if example.Outcome != tally.Violated && example.Signature != "" { // the warnings explain the others
@@ -322,7 +322,7 @@ func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording)
 	if err != nil || s == nil || s.Before.Found == 0 || s.IsOutdated() {
 		return false, err
 	}
-	if err := f.checkSave(run); err != nil { // again, because the trial may have taken minutes
+	if err := f.checkSave(run); err != nil { // again, because the fix check may have taken minutes
 		return false, err
 	}
 	s.Known = run.Known

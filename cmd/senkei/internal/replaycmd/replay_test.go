@@ -33,7 +33,7 @@ func TestAProofSaysHowToGetPastOtherFailures(t *testing.T) {
 	other := experimenttest.Fails(signature.Signature{Property: "node"}, signature.Signature{Property: "service"})
 
 	// prove plays 40 seeds, which take turns among the outcomes.
-	prove := func(trial proof.Trial, outcomes ...experimenttest.Outcome) string {
+	prove := func(trial proof.FixCheck, outcomes ...experimenttest.Outcome) string {
 		inTurn := func(spec experiment.Spec) experimenttest.Outcome { return outcomes[int(spec.Test.Seed)%len(outcomes)] }
 		trial.Loop = &experiment.Loop{Runner: &experimenttest.Runner{Store: inTurn}}
 		trial.Target.Line = run.Scenario.Failure
@@ -46,15 +46,15 @@ func TestAProofSaysHowToGetPastOtherFailures(t *testing.T) {
 		return out.String()
 	}
 
-	out := prove(proof.Trial{IsFailingBuild: true}, other)
+	out := prove(proof.FixCheck{IsFailingBuild: true}, other)
 	require.Contains(t, out, "0 of 40 tries (0 passed, 40 failed in other ways)")
 	require.Contains(t, out, "senkei replay store/seed-1 --seeds")
 
-	out = prove(proof.Trial{IsFailingBuild: true}, same, other, other, other)
+	out = prove(proof.FixCheck{IsFailingBuild: true}, same, other, other, other)
 	require.Contains(t, out, "The run keeps its rate: 10 of 40.")
 	require.Contains(t, out, "--known FILE")
 
-	fixed := proof.Trial{Before: record.Replays{Tries: 10, Found: 10, Other: 10}}
+	fixed := proof.FixCheck{Before: record.Replays{Tries: 10, Found: 10, Other: 10}}
 	out = prove(fixed, experimenttest.Passes(), other)
 	require.Contains(t, out, "Signature: node\nSignature: service\n")
 	require.Contains(t, out, "--known known.txt --seeds")

@@ -167,10 +167,10 @@ func (f *replayFlags) whySimulated(cmd *cobra.Command, s *replay.Session) error 
 	return cmp.Or(f.printDiagnosis(cmd, run.Dir, run.Result, d), err)
 }
 
-func (f *replayFlags) judgeWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
+func (f *replayFlags) checkWithoutReports(ctx context.Context, dir harness.Dir) (harness.Result, error) {
 	ctx, cancel := parallel.WithTimeLimit(ctx, f.Limits.Time)
 	defer cancel()
-	return runcommand.Judge(ctx, dir, "", verdict.Options{Limits: f.Limits.Checker(), VerdictOnly: true})
+	return runcommand.Check(ctx, dir, "", verdict.Options{Limits: f.Limits.Checker(), VerdictOnly: true})
 }
 
 func (f *replayFlags) printNoDiagnosis(cmd *cobra.Command, run *experiment.Run, reason string) error {

@@ -80,7 +80,7 @@ func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
 }
 
 func TestEachFaultLeavesALine(t *testing.T) {
-	s := runner.Snapshot{Phase: "driving", Injected: []history.Span{
+	s := runner.Snapshot{Phase: "driving", Injected: []history.FaultInterval{
 		{Start: 2 * time.Second, Text: "kill n1"}, {Start: 2100 * time.Millisecond, Text: "pause n2\x1b[2J"},
 	}}
 	for _, width := range []int{0, 80} {

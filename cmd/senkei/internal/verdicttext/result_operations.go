@@ -145,13 +145,13 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 // addExplanation adds the cause of a verdict, the faults around it, and its remedy. It reports whether it named a fault.
 func (v *Text) addExplanation(checks checker.Verdict) (namesFault bool) {
 	core := checker.CoreOf(checks.Evidence)
-	var faults []history.Span
+	var faults []history.FaultInterval
 	if core != nil {
 		faults = core.Faults
 	}
 	for i, sentence := range checks.Because() {
 		// A sentence may set the word "partition" apart from the rest of the fault's text.
-		isQuoted := func(fault history.Span) bool {
+		isQuoted := func(fault history.FaultInterval) bool {
 			return strings.Contains(sentence, textfmt.Escape(strings.TrimLeft(strings.TrimPrefix(fault.Text, "partition"), ": ")))
 		}
 		isFirstOnFault := !namesFault && slices.ContainsFunc(faults, isQuoted)
@@ -189,7 +189,7 @@ func (v *Text) addFacts(f *facts.Facts) {
 // NamedFaultsMax bounds the faults that a sentence names.
 const NamedFaultsMax = 3
 
-func (v *Text) addFaultsInForce(faults []history.Span) {
+func (v *Text) addFaultsInForce(faults []history.FaultInterval) {
 	var texts []string
 	for _, fault := range faults {
 		texts = append(texts, textfmt.Abridge(fault.Text, terminal.SentenceRunes))
@@ -304,7 +304,7 @@ func (v *Text) addOperations(core *checker.Core) {
 		if core.Culprit.End > 0 {
 			when = ", " + timestamp(op.Start)
 		}
-		text := fmt.Sprintf("%s%s: %s", op.Who(), op.On(), violation.Quote(core, op))
+		text := fmt.Sprintf("%s%s: %s", op.ClientName(), op.On(), violation.Quote(core, op))
 		v.Add(RankProof, "    line %d%s: %s", core.Lines[op.ID], when, textfmt.Shorten(text, terminal.SentenceRunes))
 	}
 	if more := len(all) - len(ops); more > 0 {

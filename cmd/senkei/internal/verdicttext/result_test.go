@@ -56,9 +56,9 @@ func TestResultPrintsEachProperty(t *testing.T) {
 		},
 		{
 			[]checker.Verdict{
-				{Property: "coverage", Summary: checker.NothingProved, Reason: "no read succeeded"}, linearizable,
+				{Property: "coverage", Summary: checker.SummaryUnknown, Reason: "no read succeeded"}, linearizable,
 			},
-			[]string{"UNKNOWN: " + checker.NothingProved, "  no read succeeded"},
+			[]string{"UNKNOWN: " + checker.SummaryUnknown, "  no read succeeded"},
 		},
 	} {
 		v := checker.Merge("run", c.parts...)
@@ -94,7 +94,7 @@ func TestDesignFindingIsNotCalledInvalid(t *testing.T) {
 
 func TestTheRemedyPointsToSkippedSteps(t *testing.T) {
 	r := harness.Result{
-		Checks: checker.Verdict{Kind: checker.ThinEvidence}, Missed: []string{"step 2"}, Report: "report.html",
+		Checks: checker.Verdict{Kind: checker.InsufficientCoverage}, Missed: []string{"step 2"}, Report: "report.html",
 	}
 	require.Contains(t, operationsText(runcommand.Checked{Result: r}).String(), "why the run skipped")
 }

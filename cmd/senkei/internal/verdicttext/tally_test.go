@@ -12,7 +12,7 @@ import (
 
 func TestAVerdictOnManyRunsGivesEachWarningOnce(t *testing.T) {
 	var all tally.Tally
-	all.Add("", tally.Starved, "Only 3 of 90 writes succeeded.")
+	all.Add("", tally.Inconclusive, "Only 3 of 90 writes succeeded.")
 	all.Add("", tally.Passed, "Warning: n2 may be stuck.", "The disk was slow.")
 
 	v := New(checker.Unknown, "UNKNOWN", "the runs starved: only 5 of 80 writes succeeded")

@@ -27,7 +27,7 @@ func TestALongPathTakesNoWordsFromAVerdict(t *testing.T) {
 
 func TestALongQuotationDoesNotHideTheLineThatSettlesARun(t *testing.T) {
 	reason := `n2 logged "` + strings.Repeat("at cut (log.js:7) ", 50) + `". If that is harmless, put ` + "`logs: {allow: [cut]}`"
-	checks := checker.Verdict{Summary: checker.NothingProved, Reason: reason}
+	checks := checker.Verdict{Summary: checker.SummaryUnknown, Reason: reason}
 	v := New(checks.Status, "UNKNOWN", checks.Summary)
 	v.addExplanation(checks)
 	v.AddCode(RankLink, "Report", "report.html")

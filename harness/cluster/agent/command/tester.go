@@ -191,7 +191,7 @@ func (t *tester) Dial(ctx context.Context, d agent.Dial) (cluster.LinkResult, er
 	dialer := net.Dialer{Timeout: time.Duration(d.WaitMS) * time.Millisecond}
 	conn, err := dialer.DialContext(ctx, "tcp4", netip.AddrPortFrom(d.To, t.port).String())
 	if err == nil {
-		return cluster.LinkResult{Sent: 1, Heard: 1}, conn.Close()
+		return cluster.LinkResult{Sent: 1, Received: 1}, conn.Close()
 	}
 	reset := errors.Is(err, unix.ECONNREFUSED) || errors.Is(err, unix.ECONNRESET)
 	return cluster.LinkResult{Sent: 1, Reset: reset}, ctx.Err()
@@ -238,7 +238,7 @@ func (t *tester) Heard(ctx context.Context, h agent.Hear) (cluster.LinkResult, e
 
 // result summarizes the packets that have arrived. The rate is in kbit/s, and the delay is the median latency.
 func (s *session) result(h agent.Hear) cluster.LinkResult {
-	r := cluster.LinkResult{Sent: h.Packets, Heard: len(s.arrivals), Twice: s.duplicates}
+	r := cluster.LinkResult{Sent: h.Packets, Received: len(s.arrivals), Duplicates: s.duplicates}
 	if len(s.arrivals) == 0 {
 		return r
 	}

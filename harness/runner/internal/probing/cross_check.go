@@ -37,7 +37,7 @@ func (s *script) describeFailure(b *Baseline, until time.Duration) *recovery.Gap
 	what := recovery.NoEffect
 	switch {
 	case s.survey != nil:
-		what = recovery.Silent
+		what = recovery.Unresponsive
 	case failed.isWatch():
 		what = recovery.MuteWatch
 	case (failed.demand == newValue || failed.demand == noValue) && s.lastFailure.Outcome == history.OK:
@@ -70,7 +70,7 @@ func (s *script) describeFailure(b *Baseline, until time.Duration) *recovery.Gap
 
 	// A balance, or the retention of a log, may forbid just these arguments.
 	if op := s.lastFailure; failed.repeat != nil {
-		gap.Unclear, gap.Cause = true, fmt.Sprintf("%s's %s%s ended with: %s", op.Who(), op.In, op.On(), textfmt.Shorten(op.Err, 200))
+		gap.Unclear, gap.Cause = true, fmt.Sprintf("%s's %s%s ended with: %s", op.ClientName(), op.In, op.On(), textfmt.Shorten(op.Err, 200))
 	}
 	return &gap
 }

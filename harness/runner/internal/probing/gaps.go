@@ -29,7 +29,7 @@ func newGap(what checker.Kind, op history.Op, failures int, until time.Duration)
 func describeCause(op history.Op) string {
 	switch op.In.F {
 	case history.Poll, history.Append, history.Add, history.Enqueue, history.Push:
-		return fmt.Sprintf("%s's %s%s%s", op.Who(), op.In, op.On(), strings.TrimPrefix(checker.Cause(op), op.Subject()))
+		return fmt.Sprintf("%s's %s%s%s", op.ClientName(), op.In, op.On(), strings.TrimPrefix(checker.Cause(op), op.Subject()))
 	default:
 		return checker.Cause(op)
 	}

@@ -249,7 +249,7 @@ func NoRuleError(a protocol.Response, f history.Func) error {
 		strings.Join(append(conditions, "is: "+is), ", "))
 
 	// The store says that this answer holds a result. A corrupt value may be why it fits no rule.
-	if f.Tells() && a.IsSuccess() {
+	if f.RequiresResult() && a.IsSuccess() {
 		err.Unreadable = a.UnreadableKind()
 	}
 	return err

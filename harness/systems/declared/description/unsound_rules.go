@@ -23,7 +23,7 @@ func (d *Description) UnsoundFailRules() []string {
 	look(d.Clients.Answers, false)
 	for _, o := range d.Objects {
 		for i := range o.Value {
-			if history.Func(o.Value[i].Name.text).Looks() {
+			if history.Func(o.Value[i].Name.text).IsRead() {
 				continue // reads have no effect anyway
 			}
 			for _, q := range o.Value[i].Value.Requests() {

@@ -20,7 +20,9 @@ import (
 
 // CanBeAbsent reports whether an operation of type f can run and find nothing, as a read of a missing key does.
 // Only for such operations may the user classify a response as "absent".
-func CanBeAbsent(f history.Func) bool { return f.Tells() || f == history.CAS || f == history.Delete }
+func CanBeAbsent(f history.Func) bool {
+	return f.RequiresResult() || f == history.CAS || f == history.Delete
+}
 
 // HasVerdict reports whether the field "is" of some rule has one of the given words.
 func HasVerdict(rules []Rule, words ...string) bool {
@@ -75,7 +77,7 @@ func (r *Rule) checkClassification(f Scalar, hasNextStep bool) error {
 			return r.Is.errorf("only the answer to a range or a follow can be compacted: write fail, if %s surely had no effect then", f)
 		}
 	case "ok":
-		if history.Func(f.text).Tells() && r.Value.text == "" {
+		if history.Func(f.text).RequiresResult() && r.Value.text == "" {
 			return r.Is.errorf("%s returns a result: add value with its path, or write absent", f)
 		}
 	case "next":

@@ -49,7 +49,7 @@ func (p response) output(in history.Input, is string) (out history.Output, err e
 		return out, nil
 	}
 	found, exists := p.fields["value"]
-	needsValue := in.F.Tells() || is == "refused"
+	needsValue := in.F.RequiresResult() || is == "refused"
 	if !exists && needsValue {
 		return out, p.unclearf("it has no value, not even null, but only %s",
 			strings.Join(slices.Sorted(maps.Keys(p.fields)), ", "))

@@ -55,10 +55,10 @@ func (v *Validation) otherCause(ctx context.Context, client cluster.Client, o *t
 		if v.readConfirms(ctx, client, o, op) {
 			return "the request does not carry the expected value in the form that the store compares"
 		}
-	case f.Tells() && op.Out.Value == history.Absent:
+	case f.RequiresResult() && op.Out.Value == history.Absent:
 		return "it reads a different location than was written, such as a wrong path, or the rule for this answer " +
 			"or for that of the change is wrong"
-	case f.Tells() && hasWorked:
+	case f.RequiresResult() && hasWorked:
 		return "the rule for this answer, or the request or rule of the last change, is wrong"
 	}
 	return ""

@@ -92,7 +92,7 @@ func (v *Validation) checkChanges(ctx context.Context) {
 		v.reportProblem("register follow does not succeed on a healthy node: %v", err)
 	case verdict.Status == checker.Invalid:
 		v.reportProblem("register: %s %s", verdict.Reason, adviseOnChanges(verdict.Kind))
-	case verdict.Kind == checker.NotUnderstood, verdict.Kind == checker.ThinEvidence:
+	case verdict.Kind == checker.NotUnderstood, verdict.Kind == checker.InsufficientCoverage:
 		v.reportProblem("register follow: %s", verdict.Reason)
 	case timedOut:
 		v.reportProblem("register follow: revision %d did not arrive within %v", newest, healthyTimeout)

@@ -127,7 +127,7 @@ func (v *Validation) wrongResultHint(o *triedObject, op history.Op) string {
 	case op.In.F == history.CAS:
 		return ": fix the conditions that tell a swap from a refusal, and the value that a refusal found" +
 			v.quoteFinalExchange()
-	case op.In.F.Tells():
+	case op.In.F.RequiresResult():
 		return ": fix value, or as (text, if the store keeps the value's JSON as a text); if the value is an " +
 			"older one, this may be a bug in the store" + v.quoteFinalExchange()
 	default:

@@ -54,7 +54,7 @@ func requiredOpTimeout(f history.Func, took time.Duration) time.Duration {
 	// Some clients give up after only 3/4 of --op-timeout, so the timeout must be at least 4/3 of took. The
 	// factors in this function must match operationTimeout in package live, which explains them.
 	needs := took * 4 / 3
-	if f.Looks() {
+	if f.IsRead() {
 		// For a read, some clients wait only a quarter of their usual time. So the timeout must be four times
 		// as long.
 		needs *= 4

@@ -33,7 +33,7 @@ func proposeRule(a protocol.Response, f history.Func, o *triedObject) string {
 		return rule("this is the value", "is: ok, "+value)
 	case description.CanBeAbsent(f) && o.written == history.Absent && (looksAbsent || looksGood && o.operations == 1):
 		return rule("nothing was there", "is: absent")
-	case looksGood && !f.Tells() && f != history.CAS:
+	case looksGood && !f.RequiresResult() && f != history.CAS:
 		return rule("it happened", "is: ok")
 	case looksGood || f == history.CAS || f == history.Acquire || f == history.Release:
 		return "add a rule under answers that begins: - {" + strings.Join(append(conditions, "is: ..."), ", ") + "}"

@@ -241,7 +241,7 @@ func (v *Validation) checkLeader(ctx context.Context, nodes []history.NodeID) {
 			}
 			cancel()
 			leaders[status.Leader] = true
-			if status.Leads {
+			if status.IsLeader {
 				claims = append(claims, id)
 			}
 		}
@@ -337,7 +337,7 @@ func (v *Validation) checkOperation(
 			return o.operations > 0 // it may have happened, so it is repeated only on an object that is still empty
 		}
 		// A failure is safe to repeat. That helps if the request was never sent, or the store is still starting.
-		shouldFail := !in.F.Tells() && !o.changes(in)
+		shouldFail := !in.F.RequiresResult() && !o.changes(in)
 		mayBeStarting := o.operations == 0 || !v.hasServed
 		return !v.finalExchange().Unanswered && (shouldFail || !mayBeStarting)
 	}
@@ -353,7 +353,7 @@ func (v *Validation) checkOperation(
 	case op.Outcome == history.Unknown:
 		blame(" on a healthy node counts as info", ": "+v.unknownOutcomeHint(o, in.F, err))
 		o.accept(op)
-	case op.Outcome == history.Failed && in.F.Tells():
+	case op.Outcome == history.Failed && in.F.RequiresResult():
 		blame(" on a healthy node counts as fail", ": "+v.failureHint(o, in.F, err))
 	case op.Outcome == history.Failed && expectsAbsent && o.changes(in):
 		// This compare-and-set expected an empty register, and the register was empty, so it should have
@@ -371,7 +371,7 @@ func (v *Validation) checkOperation(
 			v.reportStale(fmt.Sprint(o.object, " ", in.F), why)
 		} else if why != "" {
 			blame(": "+why, v.wrongResultHint(o, op))
-		} else if !in.F.Looks() || out.Value != history.Absent {
+		} else if !in.F.IsRead() || out.Value != history.Absent {
 			o.worked = append(o.worked, in.F)
 		}
 	}

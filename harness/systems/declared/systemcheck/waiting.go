@@ -344,7 +344,7 @@ func (s scriptStep) needsNoHistory() bool {
 func (v *Validation) catchesUp(
 	ctx context.Context, client cluster.Client, o *triedObject, in history.Input, within time.Duration,
 ) bool {
-	if !in.F.Looks() || o.firstWrongFunc != "" {
+	if !in.F.IsRead() || o.firstWrongFunc != "" {
 		return false
 	}
 	w, exchanges := v.w, v.exchanges

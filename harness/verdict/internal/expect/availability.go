@@ -62,7 +62,7 @@ const writeWithoutQuorum checker.Kind = "write-without-quorum"
 func (Availability) Name() string { return "availability" }
 
 // Scan measures availability and returns the figures as the verdict's evidence.
-func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
+func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.FaultInterval) checker.Verdict {
 	s := a.collectStats(keys)
 	var stalled time.Duration
 	for _, stall := range Stalls(a.Observations) {
@@ -84,14 +84,14 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 		v.Status, v.Summary = checker.Invalid, "writes succeeded without a quorum"
 		v.Kind = writeWithoutQuorum
 		v.Reason = fmt.Sprintf("%s's %s on %s succeeded at %s, when no node was connected to a majority",
-			s.unbackedWrite.Who(), s.unbackedWrite.In.F, s.unbackedWrite.Node, formatTime(s.unbackedWrite.End))
+			s.unbackedWrite.ClientName(), s.unbackedWrite.In.F, s.unbackedWrite.Node, formatTime(s.unbackedWrite.End))
 		e.Sentences = append([]string{v.Reason}, e.Sentences...)
 	case isOverdue:
-		v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, a.describeSilence(overdue)
+		v.Status, v.Summary, v.Reason = checker.Unknown, checker.SummaryUnknown, a.describeSilence(overdue)
 		v.Reason += " (if the store may take so long, raise `times.recover`; if not, give the step `expect: {available: true}`)"
 	case a.ClientsEnd >= starvedRunMin && 100*e.Lost.Time > starvedPercent*a.ClientsEnd:
-		v.Status, v.Summary = checker.Unknown, checker.NothingProved
-		v.Kind = checker.ThinEvidence
+		v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
+		v.Kind = checker.InsufficientCoverage
 		v.Remedy = checker.MoreService
 		v.Reason = fmt.Sprintf("the faults let the store serve for only %s of %s",
 			formatTime(a.ClientsEnd-e.Lost.Time), formatTime(a.ClientsEnd))
@@ -99,8 +99,8 @@ func (a Availability) Scan(keys iter.Seq2[string, []history.Op], _ []history.Spa
 	default:
 		unmet := describeUntested(e.Hits)
 		if len(unmet) > 0 && (!a.OneFaultSuffices || len(unmet) == len(e.Hits)) {
-			v.Status, v.Summary, v.Reason = checker.Unknown, checker.NothingProved, strings.Join(unmet, "; ")
-			v.Kind = checker.ThinEvidence
+			v.Status, v.Summary, v.Reason = checker.Unknown, checker.SummaryUnknown, strings.Join(unmet, "; ")
+			v.Kind = checker.InsufficientCoverage
 		}
 	}
 
@@ -225,7 +225,7 @@ func (a Availability) collectStats(keys iter.Seq2[string, []history.Op]) *servic
 				s.closed.add(op.End)
 			}
 			s.noteUnserved(op)
-			if !op.In.F.Looks() {
+			if !op.In.F.IsRead() {
 				s.add(op)
 			}
 		}

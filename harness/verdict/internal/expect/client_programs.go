@@ -16,7 +16,7 @@ import (
 //
 // A program that is merely silent may be waiting for the store. Its operation counts only if no fault was in force, and
 // the store served another client meanwhile.
-func describeLostAnswers(keys iter.Seq2[string, []history.Op], faults []history.Span) (sentences []string) {
+func describeLostAnswers(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) (sentences []string) {
 	var failed, silent []history.Op
 	for _, ops := range keys {
 		for i := range ops {
@@ -43,8 +43,8 @@ func describeLostAnswers(keys iter.Seq2[string, []history.Op], faults []history.
 	return sentences
 }
 
-func overlapsFault(op *history.Op, faults []history.Span) bool {
-	return slices.ContainsFunc(faults, func(f history.Span) bool { return f.Start <= op.End && op.Start <= f.End })
+func overlapsFault(op *history.Op, faults []history.FaultInterval) bool {
+	return slices.ContainsFunc(faults, func(f history.FaultInterval) bool { return f.Start <= op.End && op.Start <= f.End })
 }
 
 // whileOthersWereServed returns those of the silent operations in whose first half an operation of the same function

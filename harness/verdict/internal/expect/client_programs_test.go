@@ -27,14 +27,14 @@ func TestACrashedClientProgramIsNoUnclearAnswer(t *testing.T) {
 func TestASilentClientProgramIsNamedOnlyWhileTheStoreServes(t *testing.T) {
 	silent := lostWrite(1, 3, history.ClientSilent)
 	served := write(1.2, 1.3, history.OK)
-	reason := func(faults []history.Span, ops ...history.Op) string {
+	reason := func(faults []history.FaultInterval, ops ...history.Op) string {
 		return scan(Understood{}, history.History{Ops: ops, Faults: faults}).Reason
 	}
 
 	require.Contains(t, reason(nil, silent, served), "gave no answer to 1 operation")
 	require.Empty(t, reason(nil, silent), "the store served nobody")
 	require.Empty(t, reason(nil, silent, write(2.8, 2.9, history.OK)), "the store served only at the last moment")
-	require.Empty(t, reason([]history.Span{{Start: 0, End: 1100 * time.Millisecond}}, silent, served), "a fault was in force")
+	require.Empty(t, reason([]history.FaultInterval{{Start: 0, End: 1100 * time.Millisecond}}, silent, served), "a fault was in force")
 }
 
 func TestSilentClientProgramsDoNotShowThatTheStoreIsDown(t *testing.T) {

@@ -27,7 +27,7 @@ const (
 // may advance.
 //
 // The start of the window is ignored, for the length of gracePeriod.
-func (e expectation) checkCommits(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkCommits(seen runData, window history.FaultInterval) checker.Verdict {
 	from, to := window.Start+gracePeriod, window.End
 	if e.Is == "none" {
 		from = seen.afterGrace(window.Start)
@@ -46,13 +46,13 @@ func (e expectation) checkCommits(seen runData, window history.Span) checker.Ver
 
 	switch {
 	case e.Is == "some" && acknowledged:
-		return met("%s's %s succeeded at %s", op.Who(), op.In.F, formatTime(op.End))
+		return met("%s's %s succeeded at %s", op.ClientName(), op.In.F, formatTime(op.End))
 	case e.Is == "none" && acknowledged:
 		return violated("no write was expected to succeed; %s's %s, begun at %s, succeeded at %s",
-			op.Who(), op.In.F, formatTime(op.Start), formatTime(op.End))
+			op.ClientName(), op.In.F, formatTime(op.Start), formatTime(op.End))
 	case e.Is == "none" && growing:
 		return violated("nothing was expected to be committed; the commit index of %s rose to %d at %s",
-			moved.Node, moved.Commit, formatTime(moved.Told))
+			moved.Node, moved.Commit, formatTime(moved.ReceivedAt))
 	case len(answers) < answersMin:
 		return seen.tooFewAnswers(from, to)
 	case !seen.writeAttempted(from, to):

@@ -45,7 +45,7 @@ type partition struct {
 
 // Scan looks for a read that returned a value written on the other side of a partition. If it finds one, the
 // partition leaked and tested nothing, so the verdict is Unknown. Otherwise it is Valid.
-func (c Crossed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
+func (c Crossed) Scan(keys iter.Seq2[string, []history.Op], _ []history.FaultInterval) checker.Verdict {
 	repeated := map[time.Duration]bool{}
 	mark(repeated, c.Repeated)
 
@@ -63,7 +63,7 @@ func (c Crossed) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) ch
 	for _, ops := range keys {
 		for _, cut := range cuts {
 			if write, read := cut.crossing(c.Object, ops); read != nil {
-				v.Status, v.Summary = checker.Unknown, checker.NothingProved
+				v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 				v.Reason = fmt.Sprintf("the %s had no effect: %s at %s depends on %s at %s, on the other side. %s",
 					cut.Fault, read.Subject(), formatTime(read.End), write.Subject(), formatTime(write.Start), c.advice())
 				return v

@@ -13,7 +13,7 @@ import (
 // the schedule, so it may well fail under other faults.
 
 // checkWindow checks e in one window. A violation becomes Unknown if a deviation may be its cause.
-func (e expectation) checkWindow(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkWindow(seen runData, window history.FaultInterval) checker.Verdict {
 	check, known := checks[e.Of]
 	if !known {
 		return unknown("this version of Senkei does not know this expectation")
@@ -32,9 +32,9 @@ func (e expectation) checkWindow(seen runData, window history.Span) checker.Verd
 	}
 
 	// The violation may also show before the deviation, or after the store has served again.
-	parts := []history.Span{{Start: window.Start, End: d.From}}
+	parts := []history.FaultInterval{{Start: window.Start, End: d.From}}
 	if write, served := seen.firstWrite(d.To, window.End); served {
-		parts = append(parts, history.Span{Start: write.End, End: window.End})
+		parts = append(parts, history.FaultInterval{Start: write.End, End: window.End})
 	}
 	for _, part := range parts {
 		if e.holdsThroughout() && part.Start < part.End {
@@ -52,7 +52,7 @@ func (e expectation) holdsThroughout() bool {
 }
 
 // findDeviation returns a deviation that may explain why e was not met in the window.
-func (e expectation) findDeviation(seen runData, window history.Span) (_ nemesis.Deviation, found bool) {
+func (e expectation) findDeviation(seen runData, window history.FaultInterval) (_ nemesis.Deviation, found bool) {
 	for _, d := range seen.deviations {
 		if e.mayBeUpsetBy(d, seen, window) {
 			return d, true
@@ -73,7 +73,7 @@ var deviationVerbs = map[nemesis.DeviationCause]string{
 }
 
 // mayBeUpsetBy reports whether a correct store may fail e in the window because of d.
-func (e expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window history.Span) bool {
+func (e expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window history.FaultInterval) bool {
 	switch {
 	case d.From >= window.End:
 		// Logs may become equal at any time until the run ends, unless a fault is left.
@@ -97,7 +97,7 @@ func (e expectation) mayBeUpsetBy(d nemesis.Deviation, seen runData, window hist
 func (e expectation) needsOutage() bool { return e.Is == "none" || e.Is == "false" }
 
 // isLostDuring reports whether the confirmed faults alone left no majority throughout the window.
-func (r runData) isLostDuring(window history.Span) bool {
+func (r runData) isLostDuring(window history.FaultInterval) bool {
 	return slices.ContainsFunc(r.periods, func(p Period) bool {
 		return p.Health == Lost && p.From <= window.Start && window.End <= p.To
 	})

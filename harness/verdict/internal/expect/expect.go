@@ -62,8 +62,10 @@ func (Property) Name() string { return Name }
 //
 // Every sub-verdict has a one-sentence Reason, even if the condition was met. A sub-verdict is Unknown if the
 // run was not observed for long enough to decide it.
-func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
-	isPartial := func(s history.Span) bool { return s.Certain().Start == s.End && slices.Contains(p.Partial, s.End) }
+func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
+	isPartial := func(s history.FaultInterval) bool {
+		return s.Certain().Start == s.End && slices.Contains(p.Partial, s.End)
+	}
 	faults = slices.DeleteFunc(slices.Clone(faults), isPartial)
 
 	seen := runData{
@@ -81,7 +83,7 @@ func (p Property) Scan(keys iter.Seq2[string, []history.Op], faults []history.Sp
 
 // checks maps each subject of an expectation, such as "leader", to the function that checks it within one window (see
 // expectation.windows). To add an expectation, add its keyword to package nemesis and its function here.
-var checks = map[nemesis.Observable]func(expectation, runData, history.Span) checker.Verdict{
+var checks = map[nemesis.Observable]func(expectation, runData, history.FaultInterval) checker.Verdict{
 	nemesis.ExpectLogs:      expectation.checkLogs,
 	nemesis.ExpectCommits:   expectation.checkCommits,
 	nemesis.ExpectLeader:    expectation.checkLeader,
@@ -116,11 +118,11 @@ func (e expectation) check(seen runData) []checker.Verdict {
 // An expectation is attached to one step of the fault schedule. If that step injects a fault, there is one
 // interval for each time that the fault was certainly in force. Otherwise there is a single interval, with the
 // start time and duration that the user wrote in the step.
-func (e expectation) windows(seen runData) []history.Span {
+func (e expectation) windows(seen runData) []history.FaultInterval {
 	if !e.Fault {
-		return []history.Span{{Start: e.At, End: e.At + e.For, Text: "no fault"}}
+		return []history.FaultInterval{{Start: e.At, End: e.At + e.For, Text: "no fault"}}
 	}
-	var windows []history.Span
+	var windows []history.FaultInterval
 	for _, s := range seen.faults {
 		if s.ID == e.Step {
 			windows = append(windows, s.Certain())
@@ -134,7 +136,7 @@ func (e expectation) windows(seen runData) []history.Span {
 var summaries = map[checker.Status]string{
 	checker.Valid:   "every expectation was met",
 	checker.Invalid: "an expectation was not met",
-	checker.Unknown: checker.NothingProved,
+	checker.Unknown: checker.SummaryUnknown,
 }
 
 func unknown(format string, args ...any) checker.Verdict {
@@ -158,7 +160,7 @@ func verdict(s checker.Status, format string, args ...any) checker.Verdict {
 type runData struct {
 	observations []polling.Observation
 	keys         iter.Seq2[string, []history.Op]
-	faults       []history.Span
+	faults       []history.FaultInterval
 	periods      []Period
 	applied      nemesis.Schedule
 	terms        healthTerms
@@ -188,7 +190,7 @@ func (r runData) withoutCrashedNodes() runData {
 // unknown.
 //
 // If the injection was not recorded, it returns window.Start and "".
-func (r runData) injectionStart(window history.Span) (time.Duration, history.NodeID) {
+func (r runData) injectionStart(window history.FaultInterval) (time.Duration, history.NodeID) {
 	for _, s := range r.applied {
 		if s.At == window.Start && s.Begun > 0 && s.Fault.Kind() == window.Kind {
 			return s.Begun, s.Led
@@ -201,7 +203,7 @@ func (r runData) injectionStart(window history.Span) (time.Duration, history.Nod
 func (r runData) answersBetween(from, to time.Duration) []polling.Observation {
 	var inside []polling.Observation
 	for _, o := range r.observations {
-		if o.Asked >= from && o.Told <= to && !o.Silent {
+		if o.SentAt >= from && o.ReceivedAt <= to && !o.Unresponsive {
 			inside = append(inside, o)
 		}
 	}
@@ -211,7 +213,7 @@ func (r runData) answersBetween(from, to time.Duration) []polling.Observation {
 // firstLeaderAbove returns the first answer in which a node claims to be the leader of a term higher than
 // "above".
 func firstLeaderAbove(answers []polling.Observation, above uint64) (polling.Observation, bool) {
-	i := slices.IndexFunc(answers, func(o polling.Observation) bool { return o.Leads && o.Term > above })
+	i := slices.IndexFunc(answers, func(o polling.Observation) bool { return o.IsLeader && o.Term > above })
 	if i < 0 {
 		return polling.Observation{}, false
 	}
@@ -222,7 +224,7 @@ func firstLeaderAbove(answers []polling.Observation, above uint64) (polling.Obse
 // several, it returns the last.
 func latestLeader(answers []polling.Observation) (newest polling.Observation, found bool) {
 	for _, o := range answers {
-		if o.Leads && o.Term >= newest.Term {
+		if o.IsLeader && o.Term >= newest.Term {
 			newest, found = o, true
 		}
 	}
@@ -279,7 +281,7 @@ func (r runData) writeAttempted(from, to time.Duration) bool {
 // observedUntil reports whether both polling and client operations continued up to the given time.
 func (r runData) observedUntil(until time.Duration) bool {
 	n := len(r.observations)
-	return n > 0 && r.observations[n-1].Told >= until &&
+	return n > 0 && r.observations[n-1].ReceivedAt >= until &&
 		r.anyOp(func(op history.Op) bool { return op.Start >= until })
 }
 

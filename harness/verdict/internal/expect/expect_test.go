@@ -38,7 +38,7 @@ type statusFunc func(n history.NodeID, at float64) cluster.Status
 
 func newScene(says statusFunc, ops ...history.Op) scene {
 	s := scene{history: history.History{
-		Faults: []history.Span{{ID: 1, Kind: "kill", Text: "kill n1", Start: 4 * time.Second, End: 10 * time.Second, To: 100}},
+		Faults: []history.FaultInterval{{ID: 1, Kind: "kill", Text: "kill n1", Start: 4 * time.Second, End: 10 * time.Second, To: 100}},
 		Ops:    ops,
 	}, periods: []Period{{0, 4 * time.Second, Healthy}, {4 * time.Second, 10 * time.Second, Lost}, {10 * time.Second, 16 * time.Second, Healthy}}}
 	for at := 0.0; at < 16; at += 0.5 {
@@ -47,7 +47,7 @@ func newScene(says statusFunc, ops ...history.Op) scene {
 			status := says(n, at)
 			status.Node = n
 			s.observations = append(s.observations, polling.Observation{
-				Asked: asked, Told: asked + time.Millisecond, Status: status, Silent: status.Last == 0,
+				SentAt: asked, ReceivedAt: asked + time.Millisecond, Status: status, Unresponsive: status.Last == 0,
 			})
 		}
 	}
@@ -90,7 +90,7 @@ func unparsedWrite(from, to float64) history.Op {
 func growing(n history.NodeID, at float64) cluster.Status {
 	index := uint64(at) + 10
 	return cluster.Status{
-		Leader: "n1", Leads: n == "n1", Term: 1, Commit: index, Applied: index, Last: index, State: fmt.Sprint("state ", index),
+		Leader: "n1", IsLeader: n == "n1", Term: 1, Commit: index, Applied: index, Last: index, State: fmt.Sprint("state ", index),
 	}
 }
 
@@ -101,10 +101,10 @@ func electing(leader history.NodeID, from float64) statusFunc {
 		s := growing(n, at)
 		switch {
 		case at >= from:
-			s.Term, s.Leader, s.Leads = 2, leader, n == leader
+			s.Term, s.Leader, s.IsLeader = 2, leader, n == leader
 		case at >= 4:
 			stopped := growing(n, 4)
-			s.Leads, s.Leader, s.Commit, s.Applied, s.State = false, "", stopped.Commit, stopped.Applied, stopped.State
+			s.IsLeader, s.Leader, s.Commit, s.Applied, s.State = false, "", stopped.Commit, stopped.Applied, stopped.State
 		}
 		return s
 	}
@@ -158,7 +158,7 @@ func TestExpectationVerdicts(t *testing.T) {
 	}
 	two := func(n history.NodeID, at float64) cluster.Status {
 		s := growing(n, at)
-		s.Leads = s.Leads || n == "n2" && at > 8
+		s.IsLeader = s.IsLeader || n == "n2" && at > 8
 		return s
 	}
 	var said golden.Sentences
@@ -232,9 +232,9 @@ func TestOnlyANewLeadersTermMayLagWhereOneLeaderIsExpected(t *testing.T) {
 			s := growing(n, at)
 			switch {
 			case at >= 9:
-				s.Leader, s.Leads, s.Term = winner, n == winner, 2
+				s.Leader, s.IsLeader, s.Term = winner, n == winner, 2
 			case at >= 4 && n != "n1":
-				s.Leader, s.Leads = "n2", n == "n2"
+				s.Leader, s.IsLeader = "n2", n == "n2"
 			}
 			return s
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestSilentNodesAreNotBlamedOnAShortStep(t *testing.T) {
-	seen := runData{observations: []polling.Observation{{Asked: 3 * time.Second, Told: 4 * time.Second, Silent: true}}}
+	seen := runData{observations: []polling.Observation{{SentAt: 3 * time.Second, ReceivedAt: 4 * time.Second, Unresponsive: true}}}
 	require.Contains(t, seen.tooFewAnswers(2*time.Second, 9*time.Second).Reason, "leave at least one node running")
 	require.Contains(t, seen.tooFewAnswers(2*time.Second, 3*time.Second).Reason, "make the step longer")
 }

@@ -69,14 +69,14 @@ type nodeService struct {
 }
 
 func (s *nodeService) classOf(op *history.Op) *nodeRequests {
-	if op.In.F.Looks() {
+	if op.In.F.IsRead() {
 		return &s.reads
 	}
 	return &s.updates
 }
 
 // Scan reports the first idle node.
-func (c NoIdleNode) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (c NoIdleNode) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	valid := checker.Verdict{Property: c.Name(), Status: checker.Valid}
 	nodes := map[history.NodeID]*nodeService{}
 	for _, n := range c.Nodes {
@@ -95,7 +95,7 @@ func (c NoIdleNode) Scan(keys iter.Seq2[string, []history.Op], faults []history.
 
 		remedy := cmp.Or(c.Remedies[n], "class its answer `is: not-leader`, or give it a role that serves no clients")
 		return checker.Verdict{
-			Property: c.Name(), Summary: checker.NothingProved,
+			Property: c.Name(), Summary: checker.SummaryUnknown,
 			Reason: fmt.Sprintf("%s never served %s, although %s (if that is by design, %s). It failed %s without any fault on it; %s",
 				n, what, contrast, remedy, textfmt.Count(idle.failures, "request"), checker.Cause(idle.lastFailure)),
 		}
@@ -165,7 +165,7 @@ func (c NoIdleNode) findIdleness(
 }
 
 // newService returns the record of a node whose requests are yet to be counted.
-func (c NoIdleNode) newService(n history.NodeID, faults []history.Span) *nodeService {
+func (c NoIdleNode) newService(n history.NodeID, faults []history.FaultInterval) *nodeService {
 	s := &nodeService{}
 	for _, fault := range faults {
 		if mayHit(fault, n) {
@@ -185,7 +185,7 @@ func (c NoIdleNode) newService(n history.NodeID, faults []history.Span) *nodeSer
 }
 
 // mayHit reports whether a fault is aimed at n, at one of its links, or at no node in particular.
-func mayHit(fault history.Span, n history.NodeID) bool {
+func mayHit(fault history.FaultInterval, n history.NodeID) bool {
 	name := history.Text(string(n))
 	names := func(list history.Value) bool { return slices.Contains(slices.Collect(list.Elements()), name) }
 
@@ -195,14 +195,14 @@ func mayHit(fault history.Span, n history.NodeID) bool {
 
 // count adds all requests to the records of their nodes. It returns a clause on a key that no node served, or "".
 func (c NoIdleNode) count(
-	nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []history.Op], faults []history.Span,
+	nodes map[history.NodeID]*nodeService, keys iter.Seq2[string, []history.Op], faults []history.FaultInterval,
 ) (unservedKey string) {
 	for key, ops := range keys {
 		var lastRead, lastUpdate, lastAny *history.Op // the latest successes on this key
 		failedReaders := map[history.NodeID]bool{}
 		for i := range ops {
 			op, lastOfClass := &ops[i], &lastUpdate
-			if op.In.F.Looks() {
+			if op.In.F.IsRead() {
 				lastOfClass = &lastRead
 			}
 
@@ -247,10 +247,10 @@ func (s *nodeService) addFailure(op *history.Op) {
 }
 
 // add counts op, which followed success. That may be nil.
-func (r *turnCounts) add(op, success *history.Op, faults []history.Span) {
+func (r *turnCounts) add(op, success *history.Op, faults []history.FaultInterval) {
 	// A fault that begins or ends may move the leadership.
 	isBetween := func(t time.Duration) bool { return success.Start <= t && t <= op.End }
-	if success == nil || slices.ContainsFunc(faults, func(f history.Span) bool { return isBetween(f.Start) || isBetween(f.End) }) {
+	if success == nil || slices.ContainsFunc(faults, func(f history.FaultInterval) bool { return isBetween(f.Start) || isBetween(f.End) }) {
 		return
 	}
 

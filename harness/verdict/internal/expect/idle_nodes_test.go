@@ -14,15 +14,15 @@ import (
 
 func TestAnIdleNodeCountsOnlyBesideAServingFollower(t *testing.T) {
 	nodes := []history.NodeID{"n1", "n2", "n3"}
-	faultOn := func(n string, from, to time.Duration) []history.Span {
-		return []history.Span{{Targets: history.List(history.Text(n)), Start: from * time.Second, End: to * time.Second}}
+	faultOn := func(n string, from, to time.Duration) []history.FaultInterval {
+		return []history.FaultInterval{{Targets: history.List(history.Text(n)), Start: from * time.Second, End: to * time.Second}}
 	}
 	allButN3 := func(n, _, _ int) bool { return n != 2 }
 
 	for name, c := range map[string]struct {
 		serves func(node, key, second int) bool
 		kind   history.ErrorKind
-		faults []history.Span
+		faults []history.FaultInterval
 		want   checker.Status
 	}{
 		"all serve":                    {serves: func(_, _, _ int) bool { return true }, want: checker.Valid},

@@ -19,7 +19,7 @@ import (
 //   - The grace period is the start of a window, when the nodes may still be reacting. See gracePeriod.
 
 // checkLeader checks an expectation about leadership within the window.
-func (e expectation) checkLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkLeader(seen runData, window history.FaultInterval) checker.Verdict {
 	switch e.Is {
 	case "new":
 		return e.checkNewLeader(seen, window)
@@ -37,7 +37,7 @@ const electionMin = 100 * time.Millisecond
 
 // checkNewLeader checks that the node that led before the fault is replaced by another node, which leads in a
 // higher term.
-func (e expectation) checkNewLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkNewLeader(seen runData, window history.FaultInterval) checker.Verdict {
 	begun, led := seen.injectionStart(window)
 	before, found := latestLeader(seen.answersBetween(0, begun+electionMin))
 	if !found {
@@ -47,10 +47,10 @@ func (e expectation) checkNewLeader(seen runData, window history.Span) checker.V
 	switch {
 	case elected && next.Node == before.Node:
 		return violated("a new leader in place of %s was expected; %s led again%s at %s",
-			before.Node, next.Node, inTerm(next), formatTime(next.Told))
+			before.Node, next.Node, inTerm(next), formatTime(next.ReceivedAt))
 	case elected:
 		return met("%s led%s; %s led%s after %s",
-			before.Node, inTerm(before), next.Node, inTerm(next), formatDelay(next.Told-begun))
+			before.Node, inTerm(before), next.Node, inTerm(next), formatDelay(next.ReceivedAt-begun))
 	case !seen.observedUntil(window.End):
 		return unknown("the run ended before %s", formatTime(window.End))
 	case led != "" && led != before.Node:
@@ -64,14 +64,14 @@ func (e expectation) checkNewLeader(seen runData, window history.Span) checker.V
 }
 
 // checkNoLeader checks that no node claims leadership after the grace period.
-func (e expectation) checkNoLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkNoLeader(seen runData, window history.FaultInterval) checker.Verdict {
 	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
 		return seen.tooFewAnswers(from, window.End)
 	}
 	if o, found := firstLeaderAbove(answers, 0); found {
-		return violated("no leader was expected; %s led%s at %s", o.Node, inTerm(o), formatTime(o.Told))
+		return violated("no leader was expected; %s led%s at %s", o.Node, inTerm(o), formatTime(o.ReceivedAt))
 	}
 	return met("no node led from %s to %s", formatTime(from), formatTime(window.End))
 }
@@ -80,7 +80,7 @@ func (e expectation) checkNoLeader(seen runData, window history.Span) checker.Ve
 // leaders, and the cluster may not be leaderless for longer than gracePeriod at a time.
 //
 // The first gracePeriod of the window is not checked, because the nodes may still be reacting to the fault.
-func (e expectation) checkOneLeader(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkOneLeader(seen runData, window history.FaultInterval) checker.Verdict {
 	from := seen.afterGrace(window.Start)
 	answers := seen.answersBetween(from, window.End)
 	if len(answers) < answersMin {
@@ -91,25 +91,25 @@ func (e expectation) checkOneLeader(seen runData, window history.Span) checker.V
 	// Only the answers before the window may show which of two leaders is the new one.
 	var polls []election.Poll
 	for _, o := range seen.answersBetween(0, window.End) {
-		polls = append(polls, election.Poll{Node: o.Node, Asked: o.Asked, Told: o.Told, Leads: o.Leads, Term: o.Term})
+		polls = append(polls, election.Poll{Node: o.Node, SentAt: o.SentAt, ReceivedAt: o.ReceivedAt, IsLeader: o.IsLeader, Term: o.Term})
 	}
-	polls = slices.DeleteFunc(election.WithoutLaggingTerms(polls), func(o election.Poll) bool { return o.Asked < from })
+	polls = slices.DeleteFunc(election.WithoutLaggingTerms(polls), func(o election.Poll) bool { return o.SentAt < from })
 	if shared, found := election.FindSharedTerm(polls, 1); found {
 		isSecond := func(o polling.Observation) bool {
-			return o.Node == shared.Second.Node && o.Asked == shared.Second.Asked
+			return o.Node == shared.Second.Node && o.SentAt == shared.Second.SentAt
 		}
 		second := answers[slices.IndexFunc(answers, isSecond)]
 		return violated("one leader was expected; %s and %s both led%s, at %s",
-			shared.First.Node, second.Node, inTerm(second), formatTime(second.Told))
+			shared.First.Node, second.Node, inTerm(second), formatTime(second.ReceivedAt))
 	}
 
 	// No gap is known to have lasted beyond the last poll.
-	end := min(window.End, seen.observations[len(seen.observations)-1].Told)
+	end := min(window.End, seen.observations[len(seen.observations)-1].ReceivedAt)
 	var gaps []history.Period
 	latest := from
 	for _, o := range answers {
-		if o.Leads {
-			gaps, latest = append(gaps, history.Period{From: latest, To: o.Told}), o.Told
+		if o.IsLeader {
+			gaps, latest = append(gaps, history.Period{From: latest, To: o.ReceivedAt}), o.ReceivedAt
 		}
 	}
 	gaps = append(gaps, history.Period{From: latest, To: end})
@@ -138,7 +138,7 @@ func (e expectation) checkOneLeader(seen runData, window history.Span) checker.V
 func (r runData) tooFewAnswers(from, to time.Duration) checker.Verdict {
 	answers := len(r.answersBetween(from, to))
 	polled := slices.ContainsFunc(r.observations, func(o polling.Observation) bool {
-		return o.Asked >= from && o.Told <= to
+		return o.SentAt >= from && o.ReceivedAt <= to
 	})
 	if polled && answers == 0 {
 		return unknown("no node answered between %s and %s: leave at least one node running",

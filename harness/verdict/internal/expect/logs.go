@@ -18,7 +18,7 @@ import (
 //   - During that interval, nodes at the same applied index have the same state.
 //   - In some status poll, all nodes report the same log, commit index and state. That poll may come at any time
 //     from the start of the interval to the end of the run.
-func (e expectation) checkLogs(seen runData, span history.Span) checker.Verdict {
+func (e expectation) checkLogs(seen runData, span history.FaultInterval) checker.Verdict {
 	seen = seen.withoutCrashedNodes()
 	answers := seen.answersBetween(span.Start, span.End)
 	if len(answers) < answersMin || !reportsLogs(answers) {
@@ -63,7 +63,7 @@ func findContradiction(answers []polling.Observation) string {
 		held, known := first[o.Applied]
 		if known && held.State != o.State {
 			return fmt.Sprintf("after entry %d, %s held state %s at %s and %s held %s at %s",
-				o.Applied, held.Node, held.State, formatTime(held.Told), o.Node, o.State, formatTime(o.Told))
+				o.Applied, held.Node, held.State, formatTime(held.ReceivedAt), o.Node, o.State, formatTime(o.ReceivedAt))
 		}
 		if !known {
 			first[o.Applied] = o
@@ -108,17 +108,17 @@ func findAgreement(
 	equal := 0 // answers in the current poll that match the poll's first answer
 	var first *polling.Observation
 	for _, o := range observations {
-		if o.Asked < from {
+		if o.SentAt < from {
 			continue
 		}
-		if first == nil || o.Asked != first.Asked {
+		if first == nil || o.SentAt != first.SentAt {
 			first, equal = &o, 0
 		}
-		if !o.Silent && o.SameLog(first.Status) {
+		if !o.Unresponsive && o.SameLog(first.Status) {
 			equal++
 		}
 		if equal == nodes {
-			return o.Told, o.Last, true
+			return o.ReceivedAt, o.Last, true
 		}
 	}
 	return 0, 0, false
@@ -128,7 +128,7 @@ func findAgreement(
 func nodesOf(observations []polling.Observation) []history.NodeID {
 	var nodes []history.NodeID
 	for _, o := range observations {
-		if o.Asked != observations[0].Asked {
+		if o.SentAt != observations[0].SentAt {
 			break
 		}
 		nodes = append(nodes, o.Node)
@@ -141,7 +141,7 @@ func lastAnswers(nodes []history.NodeID, observations []polling.Observation) str
 	var texts []string
 	for _, o := range observations[max(len(observations)-len(nodes), 0):] {
 		text := fmt.Sprintf("%s had index %d, commit index %d and state %s", o.Node, o.Last, o.Commit, o.State)
-		if o.Silent {
+		if o.Unresponsive {
 			text = fmt.Sprintf("%s did not answer", o.Node)
 		}
 		texts = append(texts, text)

@@ -117,7 +117,7 @@ func TestHarnessStallIsNotDowntime(t *testing.T) {
 	ops := history.History{Ops: []history.Op{write(0, 0.1, history.OK), write(2, 2.1, history.Unknown), write(11, 11.1, history.OK)}}
 	p := Availability{Periods: periodsOf(nil, five, 12*time.Second), Within: 3 * time.Second}
 	for at := time.Duration(0); at < 12*time.Second; at += 500 * time.Millisecond {
-		p.Observations = append(p.Observations, polling.Observation{Asked: at})
+		p.Observations = append(p.Observations, polling.Observation{SentAt: at})
 	}
 	require.Equal(t, checker.Unknown, scan(p, ops).Status)
 	p.Observations = append(p.Observations[:4], p.Observations[20:]...) // none from 2 s to 10 s

@@ -19,7 +19,7 @@ import (
 //
 // window is the period in which the entry's fault was in force. If the entry has no fault, it is the period
 // that the entry itself specifies.
-func (e expectation) checkRecovery(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkRecovery(seen runData, window history.FaultInterval) checker.Verdict {
 	// Collect the moments at which the recovery deadline starts to run. The store must resume writes after the
 	// fault is injected, for example by electing a new leader. But we can demand that only if a healthy
 	// majority exists while the fault is in force.
@@ -64,7 +64,7 @@ func (e expectation) checkRecovery(seen runData, window history.Span) checker.Ve
 
 // checkMissedDeadline returns the verdict on a store that accepted no write within the deadline that began at "from". That
 // is a violation only if the majority was certainly healthy, the clients were still running, and the store has no excuse.
-func (e expectation) checkMissedDeadline(seen runData, window history.Span, from time.Duration) checker.Verdict {
+func (e expectation) checkMissedDeadline(seen runData, window history.FaultInterval, from time.Duration) checker.Verdict {
 	deadline := from + e.Within()
 	switch {
 	case !seen.observedUntil(deadline) || seen.clientsStoppedBefore(deadline):
@@ -78,7 +78,7 @@ func (e expectation) checkMissedDeadline(seen runData, window history.Span, from
 	if e.Promised {
 		failure.Demand = blame.Majority
 	}
-	if deviation, found := e.findDeviation(seen, history.Span{Start: from, End: deadline}); found {
+	if deviation, found := e.findDeviation(seen, history.FaultInterval{Start: from, End: deadline}); found {
 		failure.Deviation = describeDeviation(deviation)
 	}
 	if _, servedLate := seen.firstWrite(from, window.End); !servedLate && seen.isHealthyDuring(from, window.End) {
@@ -166,7 +166,7 @@ func (r runData) clientsStoppedBefore(at time.Duration) bool {
 //
 // If the condition is "true", writes must keep succeeding, at most gracePeriod apart. If it is false, no
 // write may succeed once the nodes have had time to notice the fault.
-func (e expectation) checkAvailable(seen runData, window history.Span) checker.Verdict {
+func (e expectation) checkAvailable(seen runData, window history.FaultInterval) checker.Verdict {
 	if e.Is == "false" {
 		from := seen.afterGrace(window.Start)
 		op, served := seen.firstWrite(from, window.End)
@@ -174,7 +174,7 @@ func (e expectation) checkAvailable(seen runData, window history.Span) checker.V
 		switch {
 		case served:
 			return violated("no write was expected to succeed; %s's %s did, at %s",
-				op.Who(), op.In.F, formatTime(op.End))
+				op.ClientName(), op.In.F, formatTime(op.End))
 		case from >= window.End || !seen.writeAttempted(from, window.End):
 			return unknown("no client tried to write between %s and %s", formatTime(from), formatTime(window.End))
 		case unparsed != "":

@@ -31,7 +31,7 @@ type Served struct {
 	Observations []polling.Observation
 	// The nodes that were restarted and have not served clients since. Each node is mapped to the time of its
 	// restart.
-	Silent map[history.NodeID]time.Duration
+	Unresponsive map[history.NodeID]time.Duration
 	// Exited is set if every node has exited for good. The store then gets no time to recover.
 	Exited bool
 	// Extra sentences for the verdict's Reason, to help explain why no operation succeeded. For example, a note
@@ -51,7 +51,7 @@ func (Served) Name() string { return "service after the faults" }
 //
 // The history records when a healing started, but not when it finished. Scan takes the finishing time from
 // s.Healed, if that is set.
-func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	healing := -1
 	var faultsEnded time.Duration
 	var crashes []string
@@ -73,7 +73,7 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 	if t.served > 0 || t.asked+t.unsent == 0 {
 		return v
 	}
-	v.Status, v.Summary = checker.Unknown, checker.NothingProved
+	v.Status, v.Summary = checker.Unknown, checker.SummaryUnknown
 	silent := t.end - max(t.last, t.lastUnparsed.End, s.Healed)
 	busy := blame.Covered(Stalls(s.Observations), s.Healed, t.end)
 	long := s.Healed > 0 && (s.Exited || silent-busy >= s.Within)
@@ -113,7 +113,7 @@ func (s Served) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span
 			v.Summary = "the store never recovered, although only a minority had crashed"
 			undone = s.describeCrashes(crashes, faultsEnded, t.asked)
 		}
-		if len(s.Silent) > 0 {
+		if len(s.Unresponsive) > 0 {
 			v.Summary = "the store never recovered, although its nodes were restarted"
 			undone = fmt.Sprintf("%s. All %d operations after %s failed",
 				s.describeSilent(), t.asked, formatTime(s.Healed))
@@ -144,8 +144,8 @@ func (s Served) describeCrashes(crashes []string, othersEnded time.Duration, ask
 // describeSilent describes the nodes that were restarted and have not answered since.
 func (s Served) describeSilent() string {
 	var all []string
-	for _, n := range slices.Sorted(maps.Keys(s.Silent)) {
-		all = append(all, fmt.Sprintf("%s was restarted at %s and has not answered since", n, formatTime(s.Silent[n])))
+	for _, n := range slices.Sorted(maps.Keys(s.Unresponsive)) {
+		all = append(all, fmt.Sprintf("%s was restarted at %s and has not answered since", n, formatTime(s.Unresponsive[n])))
 	}
 	return textfmt.Capitalize(strings.Join(all, "; "))
 }

@@ -15,7 +15,7 @@ import (
 func TestNoServiceAfterHealingIsInvalid(t *testing.T) {
 	// One write is sent each second. The fault is in force from 4 s to 6 s.
 	run := func(until int, works func(second int) bool) history.History {
-		h := history.History{Faults: []history.Span{{ID: 1, Kind: "kill", From: 8, To: 12, Start: 4 * time.Second, End: 6 * time.Second}}}
+		h := history.History{Faults: []history.FaultInterval{{ID: 1, Kind: "kill", From: 8, To: 12, Start: 4 * time.Second, End: 6 * time.Second}}}
 		for second := range until {
 			outcome := history.Failed
 			if works(second) {

@@ -18,9 +18,9 @@ const pollIntervalMax = 600 * time.Millisecond
 // pollIntervalMax after the one before. It lasted from the time at which that poll was due.
 func Stalls(seen []polling.Observation) (stalls []history.Period) {
 	for i := 1; i < len(seen); i++ {
-		previous, late := seen[i-1], seen[i].Asked
-		if late-previous.Asked > pollIntervalMax {
-			ended := min(max(previous.Told, previous.Asked), previous.Asked+polling.Timeout)
+		previous, late := seen[i-1], seen[i].SentAt
+		if late-previous.SentAt > pollIntervalMax {
+			ended := min(max(previous.ReceivedAt, previous.SentAt), previous.SentAt+polling.Timeout)
 			stalls = append(stalls, history.Period{From: ended + polling.Pause, To: late})
 		}
 	}

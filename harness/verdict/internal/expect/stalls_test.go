@@ -23,7 +23,7 @@ func (s scene) stalled(from, to float64) scene {
 	s.periods = []Period{{0, 16 * time.Second, Healthy}}
 	s.history.Ops = withoutOps(s.history.Ops, from, to)
 	s.observations = slices.DeleteFunc(s.observations, func(o polling.Observation) bool {
-		return from < o.Asked.Seconds() && o.Asked.Seconds() < to
+		return from < o.SentAt.Seconds() && o.SentAt.Seconds() < to
 	})
 	return s
 }
@@ -73,7 +73,7 @@ func TestAStallCountsByItsLength(t *testing.T) {
 func stepsDownAt(until float64) statusFunc {
 	return func(n history.NodeID, at float64) cluster.Status {
 		s := growing(n, at)
-		s.Leads = s.Leads && at < until
+		s.IsLeader = s.IsLeader && at < until
 		return s
 	}
 }

@@ -24,7 +24,7 @@ func (Understood) Name() string { return "understood answers" }
 
 // Scan counts the operations whose replies could not be parsed, and quotes the first such reply. The count
 // includes errors of the store that no rule names, but those alone are no reason to warn.
-func (u Understood) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (u Understood) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v := checker.Verdict{Property: u.Name(), Status: checker.Valid}
 	var first history.Op
 	count, unlisted := 0, 0

@@ -53,7 +53,7 @@ func (h Halts) HaltingFaults() nemesis.Schedule {
 
 // Scan returns an Unknown verdict if a node answered a request while it should have been killed or paused.
 // Otherwise the verdict is Valid.
-func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) checker.Verdict {
+func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.FaultInterval) checker.Verdict {
 	steps := h.HaltingFaults()
 	for _, ops := range keys {
 		for _, s := range steps {
@@ -67,7 +67,7 @@ func (h Halts) Scan(keys iter.Seq2[string, []history.Op], _ []history.Span) chec
 				if !h.ClientsPinned && !op.Changed() {
 					continue
 				}
-				return checker.Verdict{Property: h.Name(), Summary: checker.NothingProved, Reason: fmt.Sprintf(
+				return checker.Verdict{Property: h.Name(), Summary: checker.SummaryUnknown, Reason: fmt.Sprintf(
 					"the fault %q did not hold: %s answered %s, sent at %v, while the fault was in force. "+
 						"A server runs outside the node's processes, or clients reach another server",
 					s.Fault.String(), op.Node, op.Subject(), op.Start.Round(time.Millisecond))}
@@ -87,13 +87,13 @@ type guarded struct {
 	halts Halts
 }
 
-func (g guarded) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (g guarded) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	v := g.Scanner.Scan(keys, faults)
 	if v.Status != checker.Invalid || g.halts.Scan(keys, faults).Status == checker.Valid {
 		return v
 	}
 	return checker.Verdict{
-		Property: v.Property, Summary: checker.NothingProved,
+		Property: v.Property, Summary: checker.SummaryUnknown,
 		Reason: g.Name() + " cannot be checked, because a fault did not hold",
 	}
 }
@@ -117,7 +117,7 @@ func (Unknowns) Name() string { return "known outcomes" }
 // Scan warns if many operations had an unknown outcome even before the first fault (see minUnknown for the
 // thresholds). That weakens the test, but is not a violation. So the verdict is always Valid, and carries the
 // warning in its Reason field.
-func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.Span) checker.Verdict {
+func (u Unknowns) Scan(keys iter.Seq2[string, []history.Op], faults []history.FaultInterval) checker.Verdict {
 	firstFault := time.Duration(math.MaxInt64)
 	for _, f := range faults {
 		firstFault = min(firstFault, f.Start)

@@ -19,7 +19,7 @@ func write(n history.NodeID, start, end time.Duration, outcome history.Outcome) 
 	return b.Complete(0, history.Output{}, outcome, "", end*time.Second)
 }
 
-func scan(s checker.Scanner, faults []history.Span, ops ...history.Op) checker.Verdict {
+func scan(s checker.Scanner, faults []history.FaultInterval, ops ...history.Op) checker.Verdict {
 	return s.Scan(maps.All(map[string][]history.Op{"x": ops}), faults)
 }
 
@@ -45,7 +45,7 @@ func TestManyUnknownOutcomesWarnUnlessAFaultExplainsThem(t *testing.T) {
 	ops = append(ops, write("n1", 1, 2, history.OK))
 	require.Contains(t, scan(Unknowns{}, nil, ops...).Reason, "10 of 20 operations")
 	require.Empty(t, scan(Unknowns{}, nil, ops[1:]...).Reason)
-	require.Empty(t, scan(Unknowns{}, []history.Span{{Start: time.Second}}, ops...).Reason)
+	require.Empty(t, scan(Unknowns{}, []history.FaultInterval{{Start: time.Second}}, ops...).Reason)
 }
 
 func TestTimeoutsDuringTheStoresStartDoNotWarn(t *testing.T) {

@@ -41,9 +41,9 @@ func Passes() Outcome {
 	return Outcome{Result: harness.Result{Checks: checker.Verdict{Status: checker.Valid}}}
 }
 
-// Starves returns the outcome of a run that tested too little.
-func Starves() Outcome {
-	verdict := checker.Verdict{Kind: checker.ThinEvidence, Remedy: checker.MoreService, Reason: "the store hardly served"}
+// IsInconclusive returns the outcome of a run that tested too little.
+func IsInconclusive() Outcome {
+	verdict := checker.Verdict{Kind: checker.InsufficientCoverage, Remedy: checker.MoreService, Reason: "the store hardly served"}
 	return Outcome{Result: harness.Result{Checks: verdict}}
 }
 

@@ -82,7 +82,7 @@ func (s *Runner) doubtIfControlDiffers(ctx context.Context, r *experiment.Run) e
 	if err := r.EditTest(func(t *record.Record) { t.Unsupported = reason }); err != nil {
 		return err
 	}
-	return s.judge(ctx, r)
+	return s.check(ctx, r)
 }
 
 // compareControl compares the control run for r with real processes, if it fails in the simulation.

@@ -44,7 +44,7 @@ func (s *Runner) countCrossChecks(ctx context.Context, r *experiment.Run) error 
 			further = append(further, f)
 		}
 	}
-	if err := s.rejudge(ctx, gravest); err != nil {
+	if err := s.recheck(ctx, gravest); err != nil {
 		return err
 	}
 

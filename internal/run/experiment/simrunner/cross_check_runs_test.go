@@ -33,12 +33,12 @@ func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Runner, 
 		}
 		return result, err
 	}
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}}}
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}}}
 	play := func(seed uint64) *experiment.Run {
 		dir := harness.Dir(t.TempDir())
 		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: seed}}, Dir: dir, Temporary: dir}
 		require.NoError(t, r.Dir.WriteTest(record.Record{Test: r.Spec.Test}))
-		require.NoError(t, s.judge(t.Context(), r))
+		require.NoError(t, s.check(t.Context(), r))
 		return r
 	}
 

@@ -67,7 +67,7 @@ func (s *Runner) tryJournalOrder(ctx context.Context, r *experiment.Run) error {
 	if err := r.EditTest(func(t *record.Record) { t.OrderTrial = &trial }); err != nil {
 		return err
 	}
-	return s.judge(ctx, r)
+	return s.check(ctx, r)
 }
 
 // suspectCuts returns the cuts to try, the latest first. Each entry holds the nodes that lost power at one moment.

@@ -28,7 +28,7 @@ func (s *Runner) Keep(ctx context.Context, r *experiment.Run) error {
 	if r.IsKept() {
 		return nil
 	}
-	if r.HasOverstayed() {
+	if r.TimedOut() {
 		return s.keepOverstayed(ctx, r)
 	}
 
@@ -138,25 +138,25 @@ func (s *Runner) confirm(ctx context.Context, r *experiment.Run) (finding, error
 	case err != nil:
 		return finding{text: fmt.Sprintf("A replay of this run failed: %v", err), isDoubt: true}, nil
 	case again.Digest != record.Digest:
-		return finding{text: ReplayDiffered, isDoubt: true}, s.judge(ctx, again)
+		return finding{text: ReplayDiffered, isDoubt: true}, s.check(ctx, again)
 	}
 	return finding{text: "A replay of this run was the same, byte for byte."}, nil
 }
 
 // conclude gives a kept run its final result.
 func (s *Runner) conclude(ctx context.Context, r *experiment.Run) error {
-	if err := s.rejudge(ctx, r); err != nil {
+	if err := s.recheck(ctx, r); err != nil {
 		return err
 	}
 	return s.countCrossChecks(ctx, r)
 }
 
-// rejudge writes the report of a kept run, which names its directory and has its notes.
-func (s *Runner) rejudge(ctx context.Context, r *experiment.Run) error {
-	result, err := s.Judge(ctx, r.Dir)
+// recheck writes the report of a kept run, which names its directory and has its notes.
+func (s *Runner) recheck(ctx context.Context, r *experiment.Run) error {
+	result, err := s.Check(ctx, r.Dir)
 
 	// The first verdict stands if this one ran out of time, or the run was ended before its files were whole.
-	if errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && r.HasOverstayed()) {
+	if errors.Is(err, parallel.ErrCheckTimeout) || (err != nil && r.TimedOut()) {
 		return nil
 	}
 	if err == nil && result.Checks.Status == r.Result.Checks.Status {

@@ -15,7 +15,7 @@ import (
 
 func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
 	judge := func(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}}}
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}}}
 
 	for seed, overstays := range []bool{false, true} {
 		dir := harness.Dir(t.TempDir())
@@ -41,14 +41,14 @@ func TestAnInterruptedRunCountsOnlyWithAViolation(t *testing.T) {
 	judge := func(ctx context.Context, _ harness.Dir) (harness.Result, error) {
 		return harness.Result{Checks: checker.Verdict{Status: status}}, ctx.Err()
 	}
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Judge: judge}, ChecksInterruptedRuns: true}}
+	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}, ChecksInterruptedRuns: true}}
 	dir := harness.Dir(t.TempDir())
 	r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store"}}, Dir: dir, Temporary: dir}
 	require.NoError(t, dir.WriteTest(record.Record{Test: r.Spec.Test}))
-	require.False(t, s.judgeInterrupted(interrupted, r))
+	require.False(t, s.checkInterrupted(interrupted, r))
 
 	status = checker.Invalid
-	require.True(t, s.judgeInterrupted(interrupted, r))
+	require.True(t, s.checkInterrupted(interrupted, r))
 	require.NoError(t, s.Keep(interrupted, r))
 	require.True(t, r.IsKept())
 }

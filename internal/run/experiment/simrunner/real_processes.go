@@ -84,11 +84,11 @@ func (s *Runner) runReal(ctx context.Context, spec experiment.Spec) (*experiment
 	spec.Test.Runtime = runner.Runtime.Name
 	r := &experiment.Run{Spec: s.Stamp(spec), Dir: dir, Temporary: dir}
 
-	err = runner.Record(ctx, r.Spec, dir, experiment.Silent{})
+	err = runner.Record(ctx, r.Spec, dir, experiment.NopObserver{})
 	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}
 
-	r.Result, err = s.Judge(ctx, dir)
+	r.Result, err = s.Check(ctx, dir)
 	return r, err
 }

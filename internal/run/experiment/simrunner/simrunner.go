@@ -27,8 +27,8 @@ import (
 type Options struct {
 	experiment.Options
 
-	// JudgeBranch, if set, takes the place of Judge for the runs that a probe branches, which need no report.
-	JudgeBranch experiment.Judge
+	// CheckBranch, if set, takes the place of Check for the runs that a probe branches, which need no report.
+	CheckBranch experiment.CheckFunc
 	// Cover instruments the store for [Runner.Coverage]. The reference node then gets no bug.
 	Cover bool
 	// ReviewsKeptRuns is set if the kept runs are findings, which are new to the user; see [Runner.review].
@@ -85,11 +85,11 @@ func (s *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 		return nil, err
 	}
 
-	err = s.judge(ctx, r)
+	err = s.check(ctx, r)
 	if err == nil && spec.Probe == nil {
 		err = s.checkSimulation(ctx, r)
 	}
-	if ctx.Err() != nil && s.ChecksInterruptedRuns && spec.Probe == nil && s.judgeInterrupted(ctx, r) {
+	if ctx.Err() != nil && s.ChecksInterruptedRuns && spec.Probe == nil && s.checkInterrupted(ctx, r) {
 		return r, nil
 	}
 	if err := cmp.Or(err, ctx.Err()); err != nil {
@@ -102,12 +102,12 @@ func (s *Runner) Run(ctx context.Context, spec experiment.Spec, observer experim
 // interruptedCheckTime bounds each check after an interrupt, while the user waits.
 const interruptedCheckTime = 10 * time.Second
 
-// judgeInterrupted checks what r had recorded when ctx ended, and reports whether that shows a violation. A bug can make a
+// checkInterrupted checks what r had recorded when ctx ended, and reports whether that shows a violation. A bug can make a
 // run so slow that it is the very one that the user interrupts.
-func (s *Runner) judgeInterrupted(ctx context.Context, r *experiment.Run) (isViolated bool) {
+func (s *Runner) checkInterrupted(ctx context.Context, r *experiment.Run) (isViolated bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptedCheckTime)
 	defer cancel()
-	err := s.judge(ctx, r)
+	err := s.check(ctx, r)
 
 	// A node's failure alone does not count, because there is no time to compare it with real processes.
 	isCertain := !r.Result.NodeFailed() || len(r.Result.BrokenKeys) > 0
@@ -122,7 +122,7 @@ func (s *Runner) judgeInterrupted(ctx context.Context, r *experiment.Run) (isVio
 // its failure.
 func (s *Runner) checkSimulation(ctx context.Context, r *experiment.Run) error {
 	// The trial of a journal's order repeats the run, which would overstay again. The control run is a short one.
-	if !r.HasOverstayed() {
+	if !r.TimedOut() {
 		if err := s.tryJournalOrder(ctx, r); err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func (s *Runner) simulate(ctx context.Context, spec experiment.Spec) (*experimen
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(s.judge(ctx, r), ctx.Err()); err != nil {
+	if err := cmp.Or(s.check(ctx, r), ctx.Err()); err != nil {
 		r.Discard()
 		return nil, err
 	}
@@ -169,16 +169,16 @@ func (s *Runner) record(ctx context.Context, spec experiment.Spec, progress func
 	return r, nil
 }
 
-// judge sets r.Result, unless r only traces a run whose result is known.
-func (s *Runner) judge(ctx context.Context, r *experiment.Run) error {
+// check sets r.Result, unless r only traces a run whose result is known.
+func (s *Runner) check(ctx context.Context, r *experiment.Run) error {
 	probe := r.Spec.Probe
 	switch {
 	case probe != nil && probe.Salt == 0:
 		return nil
-	case probe != nil && s.JudgeBranch != nil:
-		return s.JudgeBranch.Check(ctx, r)
+	case probe != nil && s.CheckBranch != nil:
+		return s.CheckBranch.Check(ctx, r)
 	}
-	return s.Judge.Check(ctx, r)
+	return s.Check.Check(ctx, r)
 }
 
 // BuildID identifies the executables. A spec gives the same run only on builds with the same ID.

@@ -23,13 +23,13 @@ type Disk interface {
 	DurableBase() uint64
 }
 
-// Ledger accumulates the state needed to check the invariants of one run. It never discards a log entry, and
-// needs a few megabytes for a few thousand entries. A Ledger is not safe for concurrent use.
+// Checker accumulates the state needed to check the invariants of one run. It never discards a log entry, and
+// needs a few megabytes for a few thousand entries. A Checker is not safe for concurrent use.
 //
-// This file holds the Ledger's state and the events that drive it. The rules are in the other files, by
+// This file holds the Checker's state and the events that drive it. The rules are in the other files, by
 // topic. Stepped runs their checks in a fixed order, because later checks use the log and the indexes
 // that earlier checks update.
-type Ledger struct {
+type Checker struct {
 	margin  uint64
 	bounds  limits.Bounds
 	servers []*server // in order of first start; few enough for a linear search
@@ -50,7 +50,7 @@ type Ledger struct {
 	difference  *Violation
 }
 
-// server is the ledger's record of one server, across restarts.
+// server is the Checker's record of one server, across restarts.
 type server struct {
 	id           raft.ID
 	alive        bool
@@ -103,29 +103,29 @@ func newViolation(r rulebook.Rule, sv *server, format string, args ...any) *Viol
 }
 
 // warn records a violation of a safety rule, and lets the checks continue. If later checks assume that the
-// rule holds, call Ledger.fail instead, which stops them.
-func (l *Ledger) warn(r rulebook.Rule, sv *server, format string, args ...any) {
-	if l.warning == nil {
-		l.warning = newViolation(r, sv, format, args...)
+// rule holds, call Checker.fail instead, which stops them.
+func (ck *Checker) warn(r rulebook.Rule, sv *server, format string, args ...any) {
+	if ck.warning == nil {
+		ck.warning = newViolation(r, sv, format, args...)
 	}
 }
 
 // recordDesignDifference records that a server did not behave exactly as Senkei's Raft implementation is
 // designed to. Such a difference need not be a bug, so all checks continue.
-func (l *Ledger) recordDesignDifference(r rulebook.Rule, sv *server, format string, args ...any) {
-	if l.difference == nil {
-		l.difference = newViolation(r, sv, format, args...)
+func (ck *Checker) recordDesignDifference(r rulebook.Rule, sv *server, format string, args ...any) {
+	if ck.difference == nil {
+		ck.difference = newViolation(r, sv, format, args...)
 	}
 }
 
-// New returns a Ledger for a new cluster whose initial configuration is founding. margin and bounds must be
+// New returns a Checker for a new cluster whose initial configuration is founding. margin and bounds must be
 // the servers' Config.SnapshotMargin and Config.Bounds.
 //
-// The Ledger has to see the cluster's whole life. So when a server starts for the first time, its disk must either
+// The Checker has to see the cluster's whole life. So when a server starts for the first time, its disk must either
 // be blank, or be the initial disk of an original member, as returned by replica.Founding.
-func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Ledger {
+func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Checker {
 	margin = replica.Config{SnapshotMargin: margin}.WithDefaults().SnapshotMargin
-	l := &Ledger{margin: margin, bounds: bounds.WithDefaults(), writes: newCommandIndex(), pending: map[uint64]int{}}
+	l := &Checker{margin: margin, bounds: bounds.WithDefaults(), writes: newCommandIndex(), pending: map[uint64]int{}}
 	first := raft.Entry{Index: 1, Term: 1, Kind: raft.Reconfigure, Configuration: &founding}
 	l.seen.add(&first, 0, hashEntry(&first))
 	l.chain = newChain(&first, l.bounds)
@@ -133,34 +133,34 @@ func New(founding raft.Configuration, margin uint64, bounds limits.Bounds) *Ledg
 }
 
 // Broken returns the first broken invariant, or nil. Nothing is checked once an invariant is broken.
-func (l *Ledger) Broken() *Violation { return l.broken }
+func (ck *Checker) Broken() *Violation { return ck.broken }
 
 // Slight returns the first slight violation of a safety rule, or nil if there was none. A violation is slight
 // if it has done no harm yet. For example, a server votes for a candidate with a stale log, but the candidate
 // loses. The checks continue after such a violation.
-func (l *Ledger) Slight() *Violation { return l.warning }
+func (ck *Checker) Slight() *Violation { return ck.warning }
 
 // Difference returns the first occasion on which a server did not behave exactly as Senkei's Raft
 // implementation is designed to, or nil if there was none. Such a difference need not be a bug, so it does not
 // stop the checks.
-func (l *Ledger) Difference() *Violation { return l.difference }
+func (ck *Checker) Difference() *Violation { return ck.difference }
 
 // Floor returns the highest log index that has been acknowledged to any client. A linearizable read that
 // begins now must reflect at least this index.
 //
 // A reply to a write or a membership change acknowledges the index of its entry. A reply to a linearizable read
 // acknowledges the server's applied index.
-func (l *Ledger) Floor() uint64 { return l.floor }
+func (ck *Checker) Floor() uint64 { return ck.floor }
 
 // Expired returns the index of the latest entry that expired a lease, or 0.
-func (l *Ledger) Expired() uint64 { return l.chain.expired }
+func (ck *Checker) Expired() uint64 { return ck.chain.expired }
 
 // Started records that a server has started or restarted, and checks the state found on its disk.
-func (l *Ledger) Started(id raft.ID, found replica.Disk, disk Disk) {
-	sv := l.find(id)
+func (ck *Checker) Started(id raft.ID, found replica.Disk, disk Disk) {
+	sv := ck.find(id)
 	if sv == nil {
 		sv = &server{id: id}
-		l.servers = append(l.servers, sv)
+		ck.servers = append(ck.servers, sv)
 	}
 	sv.alive = true
 	sv.disk = disk
@@ -171,20 +171,20 @@ func (l *Ledger) Started(id raft.ID, found replica.Disk, disk Disk) {
 	sv.sentSnapshot = 0
 	sv.round = 0
 	sv.hard = found.Hard
-	l.runChecks(func() {
-		l.checkRecovered(sv, &found)
-		l.recoverLog(sv, &found)
-		l.recoverState(sv, &found)
+	ck.runChecks(func() {
+		ck.checkRecovered(sv, &found)
+		ck.recoverLog(sv, &found)
+		ck.recoverState(sv, &found)
 	})
 }
 
 // Stopped records that a server has crashed. Its disk survives.
-func (l *Ledger) Stopped(id raft.ID) { l.mustBeRunning(id).alive = false }
+func (ck *Checker) Stopped(id raft.ID) { ck.mustBeRunning(id).alive = false }
 
 // Wiped records that a server's disk is permanently lost. The server must not start again under the same ID,
 // because it would have forgotten votes and acknowledgements that other servers still rely on.
-func (l *Ledger) Wiped(id raft.ID) {
-	if sv := l.find(id); sv != nil {
+func (ck *Checker) Wiped(id raft.ID) {
+	if sv := ck.find(id); sv != nil {
 		sv.alive, sv.disk = false, nil
 	}
 }
@@ -192,10 +192,10 @@ func (l *Ledger) Wiped(id raft.ID) {
 // Requested records that a client's request, or a retry of it, has reached a server. A reply is checked only
 // if its request was recorded this way.
 //
-// floor is the log index that a linearizable read must reflect. Pass the value that [Ledger.Floor] returned
+// floor is the log index that a linearizable read must reflect. Pass the value that [Checker.Floor] returned
 // when the client began the operation.
-func (l *Ledger) Requested(id raft.ID, r replica.Request, floor uint64) {
-	sv := l.mustBeRunning(id)
+func (ck *Checker) Requested(id raft.ID, r replica.Request, floor uint64) {
+	sv := ck.mustBeRunning(id)
 	q := openRequest{request: r, floor: floor, round: sv.round, configIndex: sv.configIndex}
 	if sv.role == raft.Leader {
 		q.ledTerm, q.sentTimeoutNow = sv.ledTerm, sv.transferTerm == sv.ledTerm
@@ -207,9 +207,9 @@ func (l *Ledger) Requested(id raft.ID, r replica.Request, floor uint64) {
 	isQuery := r.Read != nil || r.Watch != nil
 	isAdmin := r.Change != nil || r.Transfer != nil
 	if !isQuery && !isAdmin {
-		l.pending[hashCommand(&r.Command)]++
+		ck.pending[hashCommand(&r.Command)]++
 		if r.Command.Client != "" {
-			l.writes.attemptsOf(&r.Command).asked++
+			ck.writes.attemptsOf(&r.Command).asked++
 		}
 	}
 }
@@ -220,27 +220,27 @@ func (l *Ledger) Requested(id raft.ID, r replica.Request, floor uint64) {
 // log is the server's in-memory log after the step, and starts at index s.FirstIndex. The server may hand these entries
 // to its disk in a later step. If log is nil, Stepped learns about entries only from the server's disk writes, and so
 // assumes that a server starts writing an entry in the step that appends it.
-func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status, log []raft.Entry) {
-	sv := l.mustBeRunning(id)
-	l.runChecks(func() {
+func (ck *Checker) Stepped(id raft.ID, effects []replica.Effect, s replica.Status, log []raft.Entry) {
+	sv := ck.mustBeRunning(id)
+	ck.runChecks(func() {
 		sv.truncatedAt = maxIndex
 		sv.changes = sv.changes[:0]
 		sv.lastProposal = 0
 		sv.firstApplied, sv.hasInstalled = sv.applied+1, false
 		led, end := sv.ledTerm, sv.log.last()
-		more := l.checkSent(sv, effects, &s)
-		l.copyUnwrittenEntries(sv, log)
-		l.checkLog(sv, &s)
-		l.checkAppendOnly(sv, &s, led, end)
-		l.checkCommit(sv, &s)
+		more := ck.checkSent(sv, effects, &s)
+		ck.copyUnwrittenEntries(sv, log)
+		ck.checkLog(sv, &s)
+		ck.checkAppendOnly(sv, &s, led, end)
+		ck.checkCommit(sv, &s)
 		if more {
-			l.checkCommittedEffects(sv, effects)
+			ck.checkCommittedEffects(sv, effects)
 		}
-		l.checkState(sv, &s, effects)
-		l.checkGrowth(sv, &s)
+		ck.checkState(sv, &s, effects)
+		ck.checkGrowth(sv, &s)
 		watchMayBeDue := sv.applied >= sv.firstApplied || sv.newWatch
 		if sv.hasWatch && watchMayBeDue {
-			l.checkWatches(sv)
+			ck.checkWatches(sv)
 		}
 		sv.role, sv.configIndex = s.Role, s.ConfigurationIndex
 		sv.hasRestarted = false
@@ -248,14 +248,14 @@ func (l *Ledger) Stepped(id raft.ID, effects []replica.Effect, s replica.Status,
 }
 
 // runChecks calls the given function, unless an invariant is already broken. If a check in that function
-// fails, Ledger.fail panics to skip the remaining checks. runChecks recovers from that panic.
-func (l *Ledger) runChecks(checks func()) {
-	if l.broken != nil {
+// fails, Checker.fail panics to skip the remaining checks. runChecks recovers from that panic.
+func (ck *Checker) runChecks(checks func()) {
+	if ck.broken != nil {
 		return
 	}
 	defer func() {
-		if l.broken != nil {
-			_ = recover() // the panic came from l.fail; any other panic propagates
+		if ck.broken != nil {
+			_ = recover() // the panic came from ck.fail; any other panic propagates
 		}
 	}()
 	checks()
@@ -265,16 +265,16 @@ func (l *Ledger) runChecks(checks func()) {
 //
 // This is the first of two passes over the step's effects. The result reports whether there is any work for
 // the second pass, checkCommittedEffects.
-func (l *Ledger) checkSent(sv *server, effects []replica.Effect, s *replica.Status) (more bool) {
+func (ck *Checker) checkSent(sv *server, effects []replica.Effect, s *replica.Status) (more bool) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case replica.Send:
 			if e.Message != nil {
-				l.checkMessage(sv, e.Message, s.Term)
+				ck.checkMessage(sv, e.Message, s.Term)
 				more = more || e.Message.Type == raft.Snapshot
 			}
 		case replica.Persist:
-			l.checkPersist(sv, &e)
+			ck.checkPersist(sv, &e)
 			more = more || e.Install != nil
 		case replica.Apply, replica.Reply, replica.Compact:
 			more = true
@@ -286,32 +286,32 @@ func (l *Ledger) checkSent(sv *server, effects []replica.Effect, s *replica.Stat
 // checkCommittedEffects compares a step's snapshots, applied changes, replies and compactions with the
 // committed entries. It is the second pass over the step's effects, after checkSent.
 //
-// The caller must first record the server's new commit index, so that the ledger knows the entries that were
+// The caller must first record the server's new commit index, so that the Checker knows the entries that were
 // committed in this step.
-func (l *Ledger) checkCommittedEffects(sv *server, effects []replica.Effect) {
+func (ck *Checker) checkCommittedEffects(sv *server, effects []replica.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case replica.Send:
 			if e.Message != nil && e.Message.Type == raft.Snapshot {
-				l.checkSentSnapshot(sv, e.Message.Meta)
+				ck.checkSentSnapshot(sv, e.Message.Meta)
 			}
 		case replica.Persist:
 			if e.Install != nil {
 				sv.applied, sv.hasInstalled = e.Install.Meta.Index, true
 			}
 		case replica.Apply:
-			l.checkApply(sv, &e.Change)
+			ck.checkApply(sv, &e.Change)
 		case replica.Reply:
-			l.checkReply(sv, &e)
+			ck.checkReply(sv, &e)
 		case replica.Compact:
-			l.checkCompaction(sv, &e.Meta)
+			ck.checkCompaction(sv, &e.Meta)
 		}
 	}
 }
 
 // find returns the server with this ID, or nil if it never started.
-func (l *Ledger) find(id raft.ID) *server {
-	for _, sv := range l.servers {
+func (ck *Checker) find(id raft.ID) *server {
+	for _, sv := range ck.servers {
 		if sv.id == id {
 			return sv
 		}
@@ -320,8 +320,8 @@ func (l *Ledger) find(id raft.ID) *server {
 }
 
 // mustBeRunning returns the server with this ID, and panics if it is not running.
-func (l *Ledger) mustBeRunning(id raft.ID) *server {
-	sv := l.find(id)
+func (ck *Checker) mustBeRunning(id raft.ID) *server {
+	sv := ck.find(id)
 	if sv == nil || !sv.alive {
 		panic(fmt.Sprintf("invariants: the server %q was not started", id))
 	}
@@ -330,7 +330,7 @@ func (l *Ledger) mustBeRunning(id raft.ID) *server {
 
 // fail records a violation and aborts the checks with a panic that runChecks recovers. It never returns,
 // so the code after a check can assume that the rule holds.
-func (l *Ledger) fail(r rulebook.Rule, sv *server, format string, args ...any) {
-	l.broken = newViolation(r, sv, format, args...)
-	panic(l.broken)
+func (ck *Checker) fail(r rulebook.Rule, sv *server, format string, args ...any) {
+	ck.broken = newViolation(r, sv, format, args...)
+	panic(ck.broken)
 }

@@ -10,7 +10,7 @@ import (
 	"senkei/node/replica"
 )
 
-// Node gives the Judge read access to the server under test.
+// Node gives the Checker read access to the server under test.
 type Node interface {
 	Look(*replica.View)
 	Peers() []raft.PeerStatus
@@ -25,7 +25,7 @@ type Input struct {
 	Errand    replica.PeerRPC // the decoded payload of a replica.Received, if it is not a Raft message
 	Malformed bool            // the input is a Request that breaks a documented limit
 
-	raftClock time.Duration // Raft's clock after this input; see Judge.raftClock
+	raftClock time.Duration // Raft's clock after this input; see Checker.raftClock
 }
 
 // Breach describes a server's violation of a design rule.
@@ -34,17 +34,17 @@ type Breach struct {
 	Text string // one sentence without its full stop
 }
 
-// A Judge checks the steps of one incarnation of a server, from a start to the next crash.
+// A Checker checks the steps of one incarnation of a server, from a start to the next crash.
 //
-// This file holds the Judge's state and its entry points. The checks themselves are in the other files, by
+// This file holds the Checker's state and its entry points. The checks themselves are in the other files, by
 // topic. The stepChecks table lists them in the order in which they run.
-type Judge struct {
+type Checker struct {
 	cfg           replica.Config // with all defaults filled in
 	node          Node
 	before, after *view
 	step
 
-	// The Judge tracks three times:
+	// The Checker tracks three times:
 	//
 	//   - clock is the highest clock reading that the server has been given so far.
 	//   - raftClock is Raft's logical clock, which drives the timers. A tick advances it by the time since the
@@ -61,7 +61,7 @@ type Judge struct {
 	breach   *Breach
 }
 
-// step holds the inputs and effects of the step that the Judge is checking, and facts derived from them.
+// step holds the inputs and effects of the step that the Checker is checking, and facts derived from them.
 type step struct {
 	inputs  []Input
 	effects []replica.Effect
@@ -71,15 +71,15 @@ type step struct {
 	elapsed time.Duration // how far Raft's clock advanced
 	// leaderChanged is true if the leader or the term changed in this step, or a leadership transfer ended.
 	// Each of these makes the server retry or fail its waiting requests. That can cause messages and disk
-	// writes that the Judge has not predicted, so several checks are more lenient when this field is set.
+	// writes that the Checker has not predicted, so several checks are more lenient when this field is set.
 	leaderChanged bool
 }
 
-// New returns a Judge for a server that has just started. "found" is the data that the server read from its
+// New returns a Checker for a server that has just started. "found" is the data that the server read from its
 // disk, and "now" is the server's clock reading.
-func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Status, now time.Duration) *Judge {
+func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Status, now time.Duration) *Checker {
 	cfg = cfg.WithDefaults()
-	j := &Judge{
+	j := &Checker{
 		cfg: cfg, node: node, before: &view{}, after: &view{
 			Status: *status, base: found.Base,
 		}, clock: now, tickedAt: now,
@@ -91,59 +91,59 @@ func New(cfg replica.Config, found replica.Disk, node Node, status *replica.Stat
 	return j
 }
 
-// Stepped tells the Judge that the server has taken a step, and checks that step against the design rules. It
-// returns the first violation, or nil. The Judge must not be used after a violation.
+// Stepped tells the Checker that the server has taken a step, and checks that step against the design rules. It
+// returns the first violation, or nil. The Checker must not be used after a violation.
 //
 // "now" is the server's clock reading at the step, and status is the server's status after the step.
-func (j *Judge) Stepped(
+func (ck *Checker) Stepped(
 	now time.Duration, inputs []Input, effects []replica.Effect, status *replica.Status,
 ) (first *Breach) {
 	// If the node behaves in a way that the checks do not expect, a check may panic. Report the panic as a
 	// broken rule. If it escaped, the simulator would think that the node itself had panicked.
 	defer func() {
 		if r := recover(); r != nil {
-			j.fail(ruleRoleTransitions, "took a step that the design rules cannot follow (%v)", r)
-			first = j.breach
+			ck.fail(ruleRoleTransitions, "took a step that the design rules cannot follow (%v)", r)
+			first = ck.breach
 		}
 	}()
-	j.before, j.after = j.after, j.before
-	j.after.Status = *status
-	j.begin(now, inputs, effects)
-	for i := 0; i < len(stepChecks) && j.breach == nil; i++ {
-		stepChecks[i](j)
+	ck.before, ck.after = ck.after, ck.before
+	ck.after.Status = *status
+	ck.begin(now, inputs, effects)
+	for i := 0; i < len(stepChecks) && ck.breach == nil; i++ {
+		stepChecks[i](ck)
 	}
-	return j.breach
+	return ck.breach
 }
 
 // stepChecks lists the checks of a step, in order. Each check relies on the earlier checks.
-var stepChecks = [...]func(*Judge){
-	(*Judge).checkWrites, (*Judge).checkElections, (*Judge).checkExpectedMessages, (*Judge).checkLeader,
-	(*Judge).checkCompaction, (*Judge).checkKeyLeases, (*Judge).updateStore, (*Judge).checkRequests,
-	(*Judge).updateAndCheckDisk,
+var stepChecks = [...]func(*Checker){
+	(*Checker).checkWrites, (*Checker).checkElections, (*Checker).checkExpectedMessages, (*Checker).checkLeader,
+	(*Checker).checkCompaction, (*Checker).checkKeyLeases, (*Checker).updateStore, (*Checker).checkRequests,
+	(*Checker).updateAndCheckDisk,
 }
 
-// begin prepares the Judge to check a new step. It reads the server's new state into j.after, advances the
-// Judge's clocks, and collects the messages that the server sent.
-func (j *Judge) begin(now time.Duration, inputs []Input, effects []replica.Effect) {
-	b, a := j.before, j.after
-	j.node.Look(&a.View)
+// begin prepares the Checker to check a new step. It reads the server's new state into ck.after, advances the
+// Checker's clocks, and collects the messages that the server sent.
+func (ck *Checker) begin(now time.Duration, inputs []Input, effects []replica.Effect) {
+	b, a := ck.before, ck.after
+	ck.node.Look(&a.View)
 	a.base = b.base
 	transferEnded := b.Transferring != raft.None && a.Transferring != b.Transferring
-	j.step = step{
-		inputs: inputs, effects: effects, sent: j.sent[:0], batched: len(inputs) != 1,
+	ck.step = step{
+		inputs: inputs, effects: effects, sent: ck.sent[:0], batched: len(inputs) != 1,
 		leaderChanged: a.Leader != b.Leader || a.Term != b.Term || transferEnded,
 	}
-	j.clock = max(j.clock, now)
+	ck.clock = max(ck.clock, now)
 	for i := range inputs {
-		if isTick(&inputs[i]) && !j.ticked {
-			j.ticked, j.elapsed = true, min(j.clock-j.tickedAt, j.cfg.HeartbeatInterval)
-			j.raftClock, j.tickedAt = j.raftClock+j.elapsed, j.clock
+		if isTick(&inputs[i]) && !ck.ticked {
+			ck.ticked, ck.elapsed = true, min(ck.clock-ck.tickedAt, ck.cfg.HeartbeatInterval)
+			ck.raftClock, ck.tickedAt = ck.raftClock+ck.elapsed, ck.clock
 		}
-		inputs[i].raftClock = j.raftClock
+		inputs[i].raftClock = ck.raftClock
 	}
 	for _, e := range effects {
 		if send, is := e.(replica.Send); is && send.Message != nil {
-			j.sent = append(j.sent, send.Message)
+			ck.sent = append(ck.sent, send.Message)
 		}
 	}
 }
@@ -155,9 +155,9 @@ func isTick(in *Input) bool {
 
 // fail records a breach of the rule with this ID. The formatted text is appended to the server's name, so it should
 // start with a verb.
-func (j *Judge) fail(id, format string, args ...any) {
-	if j.breach == nil {
-		j.breach = &Breach{Rule: rulebook.ByID(id).Key(), Text: string(j.cfg.ID) + " " + fmt.Sprintf(format, args...)}
+func (ck *Checker) fail(id, format string, args ...any) {
+	if ck.breach == nil {
+		ck.breach = &Breach{Rule: rulebook.ByID(id).Key(), Text: string(ck.cfg.ID) + " " + fmt.Sprintf(format, args...)}
 	}
 }
 

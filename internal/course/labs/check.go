@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Finding describes a problem that Judge found in a student's solution. Usually it is the first rule that the
+// Finding describes a problem that Check found in a student's solution. Usually it is the first rule that the
 // solution breaks. A rule is a requirement that one of the lab's scripts or tests checks.
 type Finding struct {
 	Rule string // one sentence that cites the paper or the thesis; empty after a compile error
@@ -32,12 +32,12 @@ type Finding struct {
 // runTimeout limits the running time of one script or test. Each normally takes a fraction of a second.
 const runTimeout = time.Minute
 
-// Judge builds the student's solution and checks it against the lab's rules in order. It calls the passed
+// Check builds the student's solution and checks it against the lab's rules in order. It calls the passed
 // callback for each rule that holds, and returns a finding for the first broken rule.
 //
-// If no rule is broken but the solution behaves differently from the real code, Judge returns the first
+// If no rule is broken but the solution behaves differently from the real code, Check returns the first
 // difference as a finding with Differs set. If there is no difference either, it returns nil.
-func (w Work) Judge(ctx context.Context, passed func(rule string)) (*Finding, error) {
+func (w Work) Check(ctx context.Context, passed func(rule string)) (*Finding, error) {
 	dir, err := os.MkdirTemp("", "senkei-lab-")
 	if err != nil {
 		return nil, err

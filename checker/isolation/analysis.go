@@ -25,7 +25,7 @@ type Verdict struct {
 	// that this verdict is about, because a violation of a weak level also violates all stronger levels.
 	Broken Level
 	// Suspects holds the transactions involved in a violation. It may hold more than are needed to show the
-	// violation. Examination.Explain shrinks them to a small set.
+	// violation. Analysis.Explain shrinks them to a small set.
 	Suspects []int32
 	Flaw     *Flaw // set instead of Suspects if a single flaw shows the violation
 
@@ -57,8 +57,8 @@ func (v Verdict) Order() []int32 {
 	return order
 }
 
-// Examination is an indexed history. It caches verdicts, so that checks of several levels share work.
-type Examination struct {
+// Analysis is an indexed history. It caches verdicts, so that checks of several levels share work.
+type Analysis struct {
 	r           *record
 	verdicts    []Verdict // of the levels judged so far
 	cycleCache  []Cycle   // cached by findCycles
@@ -67,11 +67,11 @@ type Examination struct {
 }
 
 // Examine indexes h for checking.
-func Examine(h *txn.History) *Examination { return &Examination{r: newRecord(h)} }
+func Examine(h *txn.History) *Analysis { return &Analysis{r: newRecord(h)} }
 
-// Judge checks h against each of the levels and returns the verdicts in the same order.
-func Judge(ctx context.Context, h *txn.History, levels ...Level) []Verdict {
-	return Examine(h).Judge(ctx, levels...)
+// CheckLevels checks h against each of the levels and returns the verdicts in the same order.
+func CheckLevels(ctx context.Context, h *txn.History, levels ...Level) []Verdict {
+	return Examine(h).CheckLevels(ctx, levels...)
 }
 
 // searchMode says whether the search for an order of the writes may give up early, or must go on until its
@@ -83,16 +83,16 @@ const (
 	exhaustiveSearch searchMode = true  // the search runs until the context ends
 )
 
-// Judge checks the history against each of the levels and returns the verdicts in the same order.
-func (e *Examination) Judge(ctx context.Context, levels ...Level) []Verdict {
-	e.checkLevels(ctx, levels, boundedSearch)
-	return e.checkLevels(ctx, levels, exhaustiveSearch)
+// CheckLevels checks the history against each of the levels and returns the verdicts in the same order.
+func (an *Analysis) CheckLevels(ctx context.Context, levels ...Level) []Verdict {
+	an.checkLevels(ctx, levels, boundedSearch)
+	return an.checkLevels(ctx, levels, exhaustiveSearch)
 }
 
 // checkLevels checks the given levels, and returns their verdicts in the same order. It checks the strongest level
 // first, because most histories satisfy that level, and all weaker levels then hold too. It checks the weakest level
 // second, because a violation of that level is a violation of all the others.
-func (e *Examination) checkLevels(ctx context.Context, levels []Level, p searchMode) []Verdict {
+func (an *Analysis) checkLevels(ctx context.Context, levels []Level, p searchMode) []Verdict {
 	inOrder := slices.DeleteFunc(allLevels(), func(l Level) bool { return !slices.Contains(levels, l) })
 	slices.Reverse(inOrder)
 	if n := len(inOrder); n > 2 {
@@ -100,12 +100,12 @@ func (e *Examination) checkLevels(ctx context.Context, levels []Level, p searchM
 	}
 	of := map[Level]Verdict{}
 	for _, l := range inOrder {
-		of[l] = e.checkLevel(ctx, l, p)
+		of[l] = an.checkLevel(ctx, l, p)
 	}
 	all := make([]Verdict, 0, len(levels))
 	for _, l := range levels {
 		v := of[l]
-		if implied, ok := e.impliedVerdict(l); ok && v.Status == checker.Unknown {
+		if implied, ok := an.impliedVerdict(l); ok && v.Status == checker.Unknown {
 			v = implied
 		}
 		all = append(all, v)
@@ -114,36 +114,36 @@ func (e *Examination) checkLevels(ctx context.Context, levels []Level, p searchM
 }
 
 // checkExhaustively checks one level. Its search does not give up until ctx ends.
-func (e *Examination) checkExhaustively(ctx context.Context, l Level) Verdict {
-	return e.checkLevel(ctx, l, exhaustiveSearch)
+func (an *Analysis) checkExhaustively(ctx context.Context, l Level) Verdict {
+	return an.checkLevel(ctx, l, exhaustiveSearch)
 }
 
 // checkLevel checks one level, unless its verdict is cached or follows from the verdict on another level.
-func (e *Examination) checkLevel(ctx context.Context, l Level, p searchMode) Verdict {
-	if l == ReadCommitted && e.r.h.Lists {
-		v := e.checkLevel(ctx, PL2, p)
+func (an *Analysis) checkLevel(ctx context.Context, l Level, p searchMode) Verdict {
+	if l == ReadCommitted && an.r.h.Lists {
+		v := an.checkLevel(ctx, PL2, p)
 		v.Level = l
 		return v
 	}
-	if v, ok := e.impliedVerdict(l); ok && e.r.forbiddenFlaw(l) == nil {
+	if v, ok := an.impliedVerdict(l); ok && an.r.forbiddenFlaw(l) == nil {
 		return v
 	}
-	v := e.checkIgnoringAmbiguousReads(ctx, l, p)
-	if v.isAmbiguous && !e.r.h.Lists && !e.r.h.Partial {
-		if found := newSourceSearch(ctx, e.r.h, l).run(); found.Status != checker.Unknown {
+	v := an.checkIgnoringAmbiguousReads(ctx, l, p)
+	if v.isAmbiguous && !an.r.h.Lists && !an.r.h.Partial {
+		if found := newSourceSearch(ctx, an.r.h, l).run(); found.Status != checker.Unknown {
 			v, v.fromSourceSearch = found, true
 		}
 	}
 	wasCutShort := v.isOverBudget || (v.Status == checker.Unknown && ctx.Err() != nil)
 	if v.Flaw == nil && !wasCutShort {
-		e.verdicts = append(e.verdicts, v)
+		an.verdicts = append(an.verdicts, v)
 	}
 	return v
 }
 
 // impliedVerdict returns the verdict on l if it follows from the verdicts that have been reached so far.
-func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
-	for _, v := range e.verdicts {
+func (an *Analysis) impliedVerdict(l Level) (Verdict, bool) {
+	for _, v := range an.verdicts {
 		// If a level holds, so do the weaker ones, and the same order of transactions proves it.
 		//
 		// We make an exception for read uncommitted, whose proof lists only the transactions that are known to
@@ -157,8 +157,8 @@ func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 			return v, true
 		}
 	}
-	if at := slices.IndexFunc(e.verdicts, func(v Verdict) bool { return v.Level == l }); at >= 0 {
-		return e.verdicts[at], true
+	if at := slices.IndexFunc(an.verdicts, func(v Verdict) bool { return v.Level == l }); at >= 0 {
+		return an.verdicts[at], true
 	}
 	return Verdict{}, false
 }
@@ -166,19 +166,19 @@ func (e *Examination) impliedVerdict(l Level) (Verdict, bool) {
 // checkIgnoringAmbiguousReads checks whether the history satisfies the isolation level l. It ignores a read if
 // we cannot tell which write the read saw, as when the same value was written twice. It can still find a
 // violation among the other reads, but if it finds none in such a history, the verdict may be Unknown.
-func (e *Examination) checkIgnoringAmbiguousReads(ctx context.Context, l Level, p searchMode) Verdict {
-	if flaw := e.r.forbiddenFlaw(l); flaw != nil {
+func (an *Analysis) checkIgnoringAmbiguousReads(ctx context.Context, l Level, p searchMode) Verdict {
+	if flaw := an.r.forbiddenFlaw(l); flaw != nil {
 		return Verdict{Level: l, Status: checker.Invalid, Broken: l, Flaw: flaw}
 	}
 	if ctx.Err() != nil {
 		return Verdict{Level: l, Reason: stopReason(ctx)}
 	}
-	if len(e.r.h.Txns) >= longHistoryTxns {
-		if suspects := e.reuseViolation(ctx, l); suspects != nil {
+	if len(an.r.h.Txns) >= longHistoryTxns {
+		if suspects := an.reuseViolation(ctx, l); suspects != nil {
 			return Verdict{Level: l, Status: checker.Invalid, Broken: l, Suspects: suspects}
 		}
 	}
-	return e.r.searchLevel(ctx, l, p)
+	return an.r.searchLevel(ctx, l, p)
 }
 
 // longHistoryTxns is the number of transactions from which it pays to avoid building the dependency graph. The
@@ -192,16 +192,16 @@ const longHistoryTxns = 10_000
 //
 // One anomaly often violates several levels, and checking a few transactions is much cheaper than building
 // the graph of a long history.
-func (e *Examination) reuseViolation(ctx context.Context, l Level) []int32 {
-	if e.r.ambiguity != "" {
+func (an *Analysis) reuseViolation(ctx context.Context, l Level) []int32 {
+	if an.r.ambiguity != "" {
 		return nil
 	}
-	for _, v := range e.verdicts {
+	for _, v := range an.verdicts {
 		if len(v.Suspects) == 0 || len(v.Suspects) > smallCoreSize {
 			continue
 		}
-		txns := withSources(e.r.h, v.Suspects...)
-		if len(txns) < longHistoryTxns && e.r.isViolatedBy(ctx, l, txns, boundedSearch) {
+		txns := withSources(an.r.h, v.Suspects...)
+		if len(txns) < longHistoryTxns && an.r.isViolatedBy(ctx, l, txns, boundedSearch) {
 			return txns
 		}
 	}

@@ -27,7 +27,7 @@ func TestEveryLevelAgreesWithTryingEveryOrder(t *testing.T) {
 		for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
 			o := randomHistory(rand.New(rand.NewPCG(seed, 1)), lists)
 			h := o.history()
-			for _, v := range Judge(t.Context(), h, Levels...) {
+			for _, v := range CheckLevels(t.Context(), h, Levels...) {
 				if lists && v.Level.isRegistersOnly() {
 					continue
 				}
@@ -59,7 +59,7 @@ func TestAFewSuspectsAreExplainedAfterTheBudgetRanOut(t *testing.T) {
 	explained := 0
 	for seed := range uint64(3000) {
 		e := Examine(randomHistory(rand.New(rand.NewPCG(seed, 8)), false).history())
-		v := e.Judge(t.Context(), Serializable)[0]
+		v := e.CheckLevels(t.Context(), Serializable)[0]
 		if v.Suspects != nil && e.Explain(ended, v).Cycle != nil {
 			explained++
 		}
@@ -72,7 +72,7 @@ func TestSuspectsOfOneLevelRefuteAnotherOnlyIfItIsViolated(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*histories; seed++ {
 		o := randomHistory(rand.New(rand.NewPCG(seed, 7)), seed%2 == 0)
 		e := Examine(o.history())
-		e.Judge(t.Context(), Levels...)
+		e.CheckLevels(t.Context(), Levels...)
 		for _, l := range Levels {
 			isDefined := !e.r.h.Lists || !l.isRegistersOnly()
 			if isDefined && e.reuseViolation(t.Context(), l) != nil {
@@ -91,7 +91,7 @@ func TestRepeatedValuesAreDecidedRightOrNotAtAll(t *testing.T) {
 		for values := 2; values <= 4; values++ {
 			o := randomHistoryWithValues(rand.New(rand.NewPCG(seed, 5)), seed%2 == 0, values)
 			for l := range shapes {
-				v := Judge(t.Context(), o.history(), l)[0]
+				v := CheckLevels(t.Context(), o.history(), l)[0]
 				if decided[v.Status]++; v.Status == checker.Unknown {
 					continue
 				}
@@ -121,7 +121,7 @@ func TestReadsOfOwnAppendsUnderReadCommitted(t *testing.T) {
 			{client: 2, begin: 1, end: 3, outcome: txn.Committed,
 				ops: []history.Micro{add("2"), add("3"), {F: history.Read, Key: "x", Value: found}}},
 		}}
-		require.Equal(t, want, Judge(t.Context(), o.history(), PL2)[0].Status, "%s", found)
+		require.Equal(t, want, CheckLevels(t.Context(), o.history(), PL2)[0].Status, "%s", found)
 	}
 }
 
@@ -133,5 +133,5 @@ func TestEqualAppendIsNotMistakenForOwn(t *testing.T) {
 		{client: 2, begin: 2, end: 3, outcome: txn.Committed,
 			ops: []history.Micro{add("2"), {F: history.Read, Key: "x", Value: "[1,2]"}}},
 	}}
-	require.Equal(t, checker.Invalid, Judge(t.Context(), o.history(), PL2)[0].Status)
+	require.Equal(t, checker.Invalid, CheckLevels(t.Context(), o.history(), PL2)[0].Status)
 }

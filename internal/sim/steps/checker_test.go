@@ -26,7 +26,7 @@ type distortion struct {
 // distortedNode is a server as its judge sees it.
 type distortedNode struct {
 	*replica.Replica
-	judge *Judge
+	judge *Checker
 	view  func(*view)
 }
 

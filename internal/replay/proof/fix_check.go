@@ -1,8 +1,8 @@
 // Package proof decides whether a change has fixed a failure, by one rule for all kinds of run.
 //
-// Any change may give a run another course, so one pass proves nothing. A [Trial] therefore plays the failure's
+// Any change may give a run another course, so one pass proves nothing. A [FixCheck] therefore plays the failure's
 // scenario many times. On the failing build it measures a rate, the baseline. On another build it confirms a fix if no
-// try fails, and the baseline makes that unlikely to be luck. A try that starves or fails in a known way is no pass, and may
+// try fails, and the baseline makes that unlikely to be luck. A try that is inconclusive or fails in a known way is no pass, and may
 // hide the failure; see hiddenTries. The passes must also have met the same attack; see firings.go and places.go.
 package proof
 
@@ -17,24 +17,24 @@ import (
 	"senkei/internal/run/tally"
 )
 
-// These decide how many tries a trial makes if the user gives no number.
+// These decide how many tries a fix check makes if the user gives no number.
 const (
 	baselineFailures = 10 // a measurement ends at so many failures
 	triesMin         = 20
 	relapsesMax      = 3 // so many failures are enough to show that the bug is still there
 )
 
-// ReservedSeed is the first of the seeds on which scenarios are chosen. No trial counts them.
+// ReservedSeed is the first of the seeds on which scenarios are chosen. No fix check counts them.
 const ReservedSeed = 1 << 40
 
-// Limits says which tries a trial makes. With the zero value, it makes as many as its verdict needs.
+// Limits says which tries a fix check makes. With the zero value, it makes as many as its verdict needs.
 type Limits struct {
 	Count       int    // of tries
 	First, Last uint64 // the seeds, if Last is not 0
 }
 
-// Trial plays a scenario many times on one build.
-type Trial struct {
+// FixCheck plays a scenario many times on one build.
+type FixCheck struct {
 	// Loop has the build and the budget. The first try begins even if the budget is used up.
 	Loop *experiment.Loop
 	// Spec is the scenario. Each try gives it another seed, unless it repeats recorded operations.
@@ -71,9 +71,9 @@ type Trial struct {
 	SampleCount int
 }
 
-// RepeatRecorded makes a simulated run again, to learn whether the trial is on the build that failed. It sets t.Repeat and
+// RepeatRecorded makes a simulated run again, to learn whether the fix check is on the build that failed. It sets t.Repeat and
 // t.IsFailingBuild, and needs t.Before. The caller must discard the new run.
-func (t *Trial) RepeatRecorded(ctx context.Context, recorded *experiment.Run) (*experiment.Run, error) {
+func (t *FixCheck) RepeatRecorded(ctx context.Context, recorded *experiment.Run) (*experiment.Run, error) {
 	again, err := t.Loop.Once(ctx, recorded.Spec)
 	if err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func (t *Trial) RepeatRecorded(ctx context.Context, recorded *experiment.Run) (*
 }
 
 // Run makes the tries, and calls progress after each. As in package tally, a violation outranks a later error.
-func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (*Result, error) {
+func (t FixCheck) Run(ctx context.Context, limits Limits, progress func(*Result)) (*Result, error) {
 	t.IsFailingBuild = t.isBuildOfBaseline() && (t.IsFailingBuild || t.Before.Found > 0)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
@@ -114,7 +114,7 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 		first = t.Before.LastSeed + 1
 	}
 
-	p := &player{Trial: t, limits: limits, result: r, firedInAny: firings{}}
+	p := &player{FixCheck: t, limits: limits, result: r, firedInAny: firings{}}
 	err := p.trySeeds(ctx, first, progress)
 	if err == nil && ctx.Err() == nil && p.moveUnreachedStep() {
 		err = p.trySeeds(ctx, first, progress)
@@ -149,13 +149,13 @@ func (t Trial) Run(ctx context.Context, limits Limits, progress func(*Result)) (
 	return r, nil
 }
 
-func (t Trial) isBuildOfBaseline() bool {
+func (t FixCheck) isBuildOfBaseline() bool {
 	return t.IsFailingBuild || (t.Build != "" && t.Build == t.Before.Build)
 }
 
-// player holds the state of one call to [Trial.Run].
+// player holds the state of one call to [FixCheck.Run].
 type player struct {
-	Trial
+	FixCheck
 	limits Limits
 	result *Result
 
@@ -222,7 +222,7 @@ func (p *player) play(ctx context.Context, seed uint64) (*experiment.Run, error)
 	if p.Spec.Test.Verbatim {
 		seed = p.Spec.Test.Seed
 	}
-	return p.Loop.Runner.Run(ctx, p.Spec.WithSeed(seed), experiment.Silent{})
+	return p.Loop.Runner.Run(ctx, p.Spec.WithSeed(seed), experiment.NopObserver{})
 }
 
 // count adds a run to the result, even if it cannot be kept.
@@ -259,7 +259,7 @@ func (p *player) classify(ctx context.Context, run *experiment.Run) (Try, error)
 }
 
 // triesLeft returns how many more tries the result needs at least.
-func (t Trial) triesLeft(r *Result, limits Limits) int {
+func (t FixCheck) triesLeft(r *Result, limits Limits) int {
 	played := len(r.Tries)
 	switch {
 	case limits.Last != 0:
@@ -295,7 +295,7 @@ func (t Trial) triesLeft(r *Result, limits Limits) int {
 }
 
 // newBaseline combines the stored counts with those of a measurement that began at the seed first.
-func (t Trial) newBaseline(now record.Replays, first uint64) record.Replays {
+func (t FixCheck) newBaseline(now record.Replays, first uint64) record.Replays {
 	switch {
 	case !t.IsFailingBuild && now.Found == 0 && t.Build == "": // these passes may be those of a fix
 		return t.Before
@@ -310,7 +310,7 @@ func (t Trial) newBaseline(now record.Replays, first uint64) record.Replays {
 		now.Tries += t.Before.Tries
 		now.Found += t.Before.Found
 		now.Failovers += t.Before.Failovers
-		now.Starved += t.Before.Starved
+		now.Inconclusive += t.Before.Inconclusive
 		now.Other += t.Before.Other
 		now.Undecided += t.Before.Undecided
 	case now.Tries < t.Before.Tries: // the seeds may overlap, so only the larger sample counts

@@ -7,10 +7,10 @@ import (
 	"sync"
 )
 
-// A Judge decides which runs to clean up. When it leaves a run alone, it records the reason; see
-// [Judge.Spared].
-type Judge struct {
-	// Scope reports whether the Judge should consider the named run at all. Runs outside the scope are never
+// A Reaper decides which runs to clean up. When it leaves a run alone, it records the reason; see
+// [Reaper.Spared].
+type Reaper struct {
+	// Scope reports whether the Reaper should consider the named run at all. Runs outside the scope are never
 	// cleaned up.
 	Scope func(run string) bool
 	// Over is true if the user has declared that the runs in Scope are over, for example by passing their names
@@ -26,21 +26,21 @@ type Judge struct {
 //
 // A run is cleaned up if that process has certainly exited. If we cannot tell, the run is cleaned up only if the
 // user has declared it finished (j.Over). Runs that the j.Scope filter rejects are always left alone.
-func (j *Judge) Condemns(run, owner string) bool {
-	if !j.Scope(run) || !isVisible(owner) {
+func (r *Reaper) Condemns(run, owner string) bool {
+	if !r.Scope(run) || !isVisible(owner) {
 		return false
 	}
 	why := Gone(owner)
-	declaredOver := j.Over && !errors.Is(why, ErrRuns)
+	declaredOver := r.Over && !errors.Is(why, ErrRuns)
 	if why == nil || declaredOver {
 		return true
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.spared == nil {
-		j.spared = map[string]error{}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.spared == nil {
+		r.spared = map[string]error{}
 	}
-	j.spared[run] = why
+	r.spared[run] = why
 	return false
 }
 
@@ -50,14 +50,14 @@ type Spared struct {
 	Why error
 }
 
-// Spared lists the runs that this Judge has so far refused to clean up because their harness may still be
+// Spared lists the runs that this Reaper has so far refused to clean up because their harness may still be
 // running. The list is sorted by name.
-func (j *Judge) Spared() []Spared {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (r *Reaper) Spared() []Spared {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	var all []Spared
-	for _, run := range slices.Sorted(maps.Keys(j.spared)) {
-		all = append(all, Spared{run, j.spared[run]})
+	for _, run := range slices.Sorted(maps.Keys(r.spared)) {
+		all = append(all, Spared{run, r.spared[run]})
 	}
 	return all
 }

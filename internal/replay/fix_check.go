@@ -16,7 +16,7 @@ import (
 	"senkei/internal/run/experiment"
 )
 
-// This file prepares the trial that tests a fix. The kinds of recording differ in what is played, and in how the trial
+// This file prepares the fix check that tests a fix. The kinds of recording differ in what is played, and in how the fix check
 // knows the build that failed:
 //
 //	recording              each try plays                     the baseline is in  the failing build is known by
@@ -26,7 +26,7 @@ import (
 //	a plan                 the plan, with new latencies       replays.json        repeating the recorded seed
 //	the file of a scenario that scenario                      that file           (it is taken for another build)
 
-// The budgets of a trial that is to make as many tries as it takes.
+// The budgets of a fix check that is to make as many tries as it takes.
 const (
 	simulatedTrialTime = 10 * time.Minute
 	liveTrialTime      = 30 * time.Minute
@@ -40,23 +40,23 @@ func TrialTime(r *recording.Recording) time.Duration {
 	return simulatedTrialTime
 }
 
-// TrialOptions say how a trial is prepared.
-type TrialOptions struct {
-	// Budget is how long the trial may take, with its preparation. 0 is no limit.
+// FixCheckOptions say how a fix check is prepared.
+type FixCheckOptions struct {
+	// Budget is how long the fix check may take, with its preparation. 0 is no limit.
 	Budget time.Duration
 	// NeedsScenario gives a run on real nodes new operations for each seed, because such a scenario fits in a small file.
 	NeedsScenario bool
 }
 
-// Trial returns the trial that plays the recorded failure many times. For a simulated run or a plan, it first repeats
+// CheckFix returns the fix check that plays the recorded failure many times. For a simulated run or a plan, it first repeats
 // the recorded seed.
-func (s *Session) Trial(ctx context.Context, o TrialOptions) (*proof.Trial, error) {
+func (s *Session) CheckFix(ctx context.Context, o FixCheckOptions) (*proof.FixCheck, error) {
 	if err := s.Recording.CheckPromise(ctx, s.system); err != nil {
 		return nil, err
 	}
 
 	s.SetBudget(o.Budget)
-	t := &proof.Trial{Loop: s.Loop, Target: s.Recording.Target(), Bug: s.bug}
+	t := &proof.FixCheck{Loop: s.Loop, Target: s.Recording.Target(), Bug: s.bug}
 	t.Caveats = s.versionCaveats(s.Recording.Test.Version)
 
 	switch r := s.Recording; {
@@ -78,7 +78,7 @@ func (s *Session) Trial(ctx context.Context, o TrialOptions) (*proof.Trial, erro
 }
 
 // prepareVerbatim makes t repeat the operations and the faults of a run on real nodes.
-func (s *Session) prepareVerbatim(ctx context.Context, t *proof.Trial) error {
+func (s *Session) prepareVerbatim(ctx context.Context, t *proof.FixCheck) error {
 	t.Spec = s.Recorded.Spec
 	s.options.Progress(fmt.Sprintf("Repeating on %s: %v", t.Spec.Test.Runtime, t.Spec.Recorded()))
 
@@ -92,7 +92,7 @@ func (s *Session) prepareVerbatim(ctx context.Context, t *proof.Trial) error {
 }
 
 // preparePlan makes t play a plan. Its operations and faults stay, and each seed draws new latencies and timeouts.
-func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
+func (s *Session) preparePlan(ctx context.Context, t *proof.FixCheck) error {
 	t.Spec = s.Recorded.Spec
 	if err := s.useCountsOfRun(t); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (s *Session) preparePlan(ctx context.Context, t *proof.Trial) error {
 }
 
 // tieBaseline makes t ignore its baseline unless measuredBy is the current simulator, and marks a new baseline with that.
-func (s *Session) tieBaseline(t *proof.Trial, current, measuredBy string) {
+func (s *Session) tieBaseline(t *proof.FixCheck, current, measuredBy string) {
 	if t.Before.Found > 0 && measuredBy != current {
 		s.options.Aside("Another version of Senkei measured the stored rate. The plan may run differently now, so that rate does not count.")
 		t.Before = record.Replays{}
@@ -129,7 +129,7 @@ func (s *Session) tieBaseline(t *proof.Trial, current, measuredBy string) {
 }
 
 // useCountsOfRun gives t the baseline in the run's replays.json.
-func (s *Session) useCountsOfRun(t *proof.Trial) (err error) {
+func (s *Session) useCountsOfRun(t *proof.FixCheck) (err error) {
 	dir := s.Recording.Dir
 	t.SaveBaseline = func(_ experiment.Spec, baseline record.Replays) error { return dir.WriteReplays(baseline) }
 	t.Before, err = dir.ReadReplays()
@@ -138,7 +138,7 @@ func (s *Session) useCountsOfRun(t *proof.Trial) (err error) {
 
 // prepareScenario makes t play the scenario that is kept for the failure, or else a new one. Choosing that may take the
 // given time.
-func (s *Session) prepareScenario(ctx context.Context, t *proof.Trial, within time.Duration) error {
+func (s *Session) prepareScenario(ctx context.Context, t *proof.FixCheck, within time.Duration) error {
 	r := s.Recording
 	kept, err := r.KeptScenario()
 	if err != nil {
