@@ -2,7 +2,7 @@ package checker
 
 import "time"
 
-// The types in this file only carry results. Package harness/verdict/internal/expect computes them. Their JSON names are stored in
+// The types in this file only carry results. Package liveness computes them. Their JSON names are stored in
 // result.json, and must not change (see docs/compatibility.md).
 
 // Availability describes how well a store served its clients during faults. It judges the store by the updates

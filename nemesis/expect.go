@@ -13,7 +13,7 @@ import (
 )
 
 // Expectation is a condition that the cluster must meet during a step, in addition to producing a correct history. It
-// pairs an Observable with the value that is expected, as in "commits: none". Package expect checks the condition.
+// pairs an Observable with the value that is expected, as in "commits: none". Package liveness checks the condition.
 //
 // Expectations are stored in a run's test.json, so the JSON names must not change (see docs/compatibility.md).
 type Expectation struct {

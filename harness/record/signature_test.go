@@ -41,19 +41,25 @@ func TestEachPanicIsSignedByItsFunction(t *testing.T) {
 		storedSignatures(t, recovery.Record{}, log, checker.Verdict{Status: checker.Invalid, Kind: recovery.Crashed}))
 }
 
+// The verdicts on a node that has exited, and on one that does not start again.
+var (
+	exited    = checker.Verdict{Kind: recovery.Exited}
+	noRestart = checker.Verdict{Status: checker.Invalid, Kind: recovery.NoRestart}
+)
+
 func TestAnExitIsSignedByItsLine(t *testing.T) {
 	record := recovery.Record{Faults: 1, Exits: []cluster.ExitError{
 		{Node: "n1", Text: "n1 exited on its own: exit status 1; its last line: 12:00:01 entry 7 is torn"},
 	}}
-	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", exited))
 	record.Down = []recovery.DownNode{{Node: "n1", Start: recovery.KeepsExiting}}
-	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+	require.Equal(t, []string{"node: does not start: entry N is torn"}, storedSignatures(t, record, "", noRestart))
 	require.Empty(t, storedSignatures(t, recovery.Record{}, "", checker.Verdict{Kind: checker.InsufficientCoverage}))
 }
 
 func TestAnExitIsSignedWithoutReadingItsText(t *testing.T) {
 	record := recovery.Record{Faults: 1, Exits: []cluster.ExitError{{Node: "n1", Text: "reworded", Line: "entry 7 is torn"}}}
-	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", record.NodesVerdict("")))
+	require.Equal(t, []string{"node: exit: entry N is torn"}, storedSignatures(t, record, "", exited))
 }
 
 func TestAFailureOfANodeIsDatedByItsLine(t *testing.T) {

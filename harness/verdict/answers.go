@@ -10,7 +10,7 @@ import (
 	"senkei/checker/parallel"
 	"senkei/harness/record/election"
 	"senkei/harness/record/replicas"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -52,11 +52,7 @@ func noIdleNode(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 
-	check := expect.NoIdleNode{Nodes: t.ClientNodes(), Remedies: t.IdleRemedies}
-	for _, d := range t.Recovery.Downtimes {
-		check.Downtimes = append(check.Downtimes, expect.Downtime(d))
-	}
-	return asProperty(check)
+	return asProperty(liveness.NoIdleNode{Nodes: t.ClientNodes(), Remedies: t.IdleRemedies, Downtimes: t.Recovery.Downtimes})
 }
 
 // excuseQuotedValues returns the verdict on a run whose store may have returned each value as a quoted string, such as "1"

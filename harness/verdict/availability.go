@@ -9,7 +9,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
 )
@@ -42,18 +42,18 @@ func expectations(kinds nemesis.Table) RunProperty {
 			expected[i].Promised = expected[i].Promised || r.Test.Profile != ""
 		}
 
-		periods := expect.Periods(applied, r.Test.NodeRoles(), time.Duration(r.Test.Time))
-		property := expect.Property{
+		periods := liveness.Periods(applied, r.Test.NodeRoles(), time.Duration(r.Test.Time))
+		property := liveness.Expectations{
 			Expected: expected, Observations: polling.WithRisingTerms(seen), Periods: periods, Applied: applied,
 			Roles: r.Test.Roles, Lasting: lastingKinds(r.Test), Partial: r.Test.PartialFaults, Deviations: r.Test.Deviations,
-			Nodes: r.Test.Nodes, Exits: r.exits(applied, seen), Stalls: expect.Stalls(polls),
+			Nodes: r.Test.Nodes, Exits: r.exits(applied, seen), Stalls: liveness.Stalls(polls),
 		}
 		return asProperty(r.haltCheck(applied).Guard(property))
 	}
 }
 
 // availability checks that the store accepted writes while a majority of its nodes was healthy, and accepted
-// none without a majority; see expect.Availability.
+// none without a majority; see liveness.Availability.
 //
 // It skips a run that was cut short. The check examines the whole planned duration, so the missing time would
 // look like a gap in service.
@@ -70,14 +70,14 @@ func availability(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		return asProperty(r.haltCheck(applied).Guard(expect.Availability{
+		return asProperty(r.haltCheck(applied).Guard(liveness.Availability{
 			Nodes: r.Test.Nodes, Roles: r.Test.Roles, Observations: seen,
 			ClientsEnd: time.Duration(r.Test.Time), OneFaultSuffices: r.Test.MaySkipFaults(),
 			Applied: applied, Within: r.Test.RecoveryTime(), ProgramStartTimeout: traits.ProgramStartTimeout,
 			Voters:           r.Test.Observed.Voters && len(r.Test.Problems) == 0,
 			Unconfirmed:      record.AsPendingKills(r.Test.Deviations),
 			MayNeedEveryNode: mayNeedEveryNode(r.Test), HasWarned: warnsOfMajority(r.Test),
-		}.WithPeriods(append(downtimesOf(r.Test), briefStartups(r.Test, applied, seen)...))))
+		}.WithPeriods(slices.Concat(r.Test.Recovery.Downtimes, briefStartups(r.Test, applied, seen)))))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/record/recovery"
 	"senkei/harness/verdict/internal/timeline"
 	"senkei/history"
 	"senkei/nemesis"
@@ -69,6 +69,6 @@ func TestARestartedNodeIsDownUntilItAnswers(t *testing.T) {
 	polls := []polling.Observation{{SentAt: 300 * ms, Unresponsive: true}, {SentAt: 300 * ms}, {SentAt: 400 * ms, ReceivedAt: 410 * ms}}
 	polls[0].Node, polls[1].Node, polls[2].Node = "n1", "n2", "n1"
 
-	require.Equal(t, []expect.Downtime{{Node: "n1", From: 200 * ms, To: 410 * ms}}, briefStartups(record.Record{}, applied, polls))
+	require.Equal(t, []recovery.Downtime{{Node: "n1", From: 200 * ms, To: 410 * ms}}, briefStartups(record.Record{}, applied, polls))
 	require.Empty(t, briefStartups(record.Record{}, applied, polls[:2]), "a node that stays silent excuses no outage")
 }

@@ -8,7 +8,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/harness/verdict/internal/runcheck"
 	"senkei/history"
 	"senkei/nemesis"
@@ -64,7 +64,7 @@ type standardCheck struct {
 // standardChecks lists the run's own checks. The comment above each says when it is unknown; verdict.go has the
 // other causes of an unknown run. A check without a comment is only ever valid or invalid, if it has time to finish.
 //
-// A failure is "in doubt" if the store need not be to blame. Package blame lists those excuses.
+// A failure is "in doubt" if the store need not be to blame. Package liveness lists those exemptions.
 func standardChecks(own []nemesis.Kind) []standardCheck {
 	kinds := append(nemesis.Kinds(), own...)
 	return []standardCheck{
@@ -196,7 +196,8 @@ func harnessHealth(r Recorded) (checker.Property, error) {
 			}
 		case len(t.Problems) > 0:
 			return checker.Verdict{
-				Kind: record.RunHadProblems, Summary: checker.SummaryUnknown, Reason: t.Recovery.WithRestart(summarizeProblems(t)),
+				Kind: record.RunHadProblems, Summary: checker.SummaryUnknown,
+				Reason: liveness.WithRestart(t.Recovery, summarizeProblems(t)),
 			}
 		default:
 			return checker.Verdict{Status: checker.Valid}
@@ -248,7 +249,7 @@ func partitionsHeld(kinds nemesis.Table) RunProperty {
 		if err != nil {
 			return nil, err
 		}
-		return asProperty(expect.Crossed{
+		return asProperty(runcheck.Crossed{
 			Applied: applied, Nodes: r.Test.Nodes, Object: r.Workload.Object, Helpers: r.Test.Helpers,
 			InContainers: r.Test.Traits().Containers, Repeated: r.Test.Repeated,
 		})
@@ -263,7 +264,7 @@ func repliesParsed(r Recorded) (checker.Property, error) {
 	if !r.Test.Described {
 		return nil, nil
 	}
-	return asProperty(expect.Understood{})
+	return asProperty(runcheck.Understood{})
 }
 
 // haltCheck returns the check for whether killing or pausing a node really worked. The node must not have
@@ -294,5 +295,5 @@ func unknownOutcomesWarning(r Recorded) (checker.Property, error) {
 	if r.Test.Traits().InProcess {
 		return nil, nil
 	}
-	return asProperty(runcheck.Unknowns{OpTimeout: time.Duration(r.Test.OpTimeout)})
+	return asProperty(unknownOutcomes{OpTimeout: time.Duration(r.Test.OpTimeout)})
 }

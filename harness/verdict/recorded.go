@@ -7,7 +7,7 @@ import (
 
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/internal/blame"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/nemesis"
 	"senkei/workloads"
 )
@@ -27,7 +27,7 @@ type Recorded struct {
 // has no lock, because properties are built one at a time. A property must not modify the cached values.
 type recordedFiles struct {
 	observations func() ([]polling.Observation, error)
-	deaths       func() []blame.Death
+	deaths       func() []liveness.Death
 	schedules    map[*nemesis.Kind]func() (nemesis.Schedule, error) // keyed by the fault table used for parsing
 }
 
@@ -35,7 +35,7 @@ type recordedFiles struct {
 func newRecorded(d record.Dir, t record.Record, w workloads.Workload) Recorded {
 	cache := &recordedFiles{
 		observations: sync.OnceValues(d.Files().ReadObservations),
-		deaths:       sync.OnceValue(func() []blame.Death { return findDeaths(d, t) }),
+		deaths:       sync.OnceValue(func() []liveness.Death { return findDeaths(d, t) }),
 		schedules:    map[*nemesis.Kind]func() (nemesis.Schedule, error){},
 	}
 	return Recorded{Dir: d, Test: t, Workload: w, cache: cache}
@@ -50,7 +50,7 @@ func (r Recorded) observations() ([]polling.Observation, error) {
 }
 
 // deaths returns the exits that the machine caused.
-func (r Recorded) deaths() []blame.Death {
+func (r Recorded) deaths() []liveness.Death {
 	if r.cache == nil {
 		return findDeaths(r.Dir, r.Test)
 	}

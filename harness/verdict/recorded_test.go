@@ -11,7 +11,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -88,5 +88,5 @@ func TestAnOutageIsExplainedWithoutSenkeisOwnErrors(t *testing.T) {
 
 	property, err := servedAfterHealing(Recorded{Dir: record.Dir(t.TempDir()), Test: test, Workload: workloads.Register()})
 	require.NoError(t, err)
-	require.Equal(t, []string{symptom}, property.(checker.Scanned).Scanner.(expect.Served).Notes)
+	require.Equal(t, []string{symptom}, property.(checker.Scanned).Scanner.(liveness.Served).Notes)
 }

@@ -10,15 +10,13 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/nodelog"
 	"senkei/harness/record/recovery"
-	"senkei/harness/verdict/internal/blame"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/workloads"
 )
 
-// This file judges how the store came back from the faults. Packages recovery and expect find the failures, and package
-// blame decides whether the store is to blame for them.
+// This file hands package liveness the run's records of how the store came back from the faults.
 
 // nodesStayUp checks that no node exited on its own, and that all were up in the end.
 func nodesStayUp(r Recorded) (checker.Property, error) {
@@ -27,7 +25,7 @@ func nodesStayUp(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{"node recovery", func() checker.Verdict {
-		v := record.NodesVerdict(r.excuse(blame.Failure{Demand: blame.Restart}))
+		v := liveness.CheckNodes(record, r.evidenceAfterFaults())
 		if v.Kind == recovery.NoRestart && len(record.Exits) == 0 { // an exit quotes the log by itself
 			for _, line := range nodelog.LastLines(r.Dir.Files(), []history.NodeID{record.Down[0].Node}) {
 				v.Reason += " " + textfmt.Sentence(line)
@@ -39,29 +37,23 @@ func nodesStayUp(r Recorded) (checker.Property, error) {
 
 // writesAfterHealing checks that the store accepted a write after the faults, unless the history shows it.
 func writesAfterHealing(r Recorded) (checker.Property, error) {
-	probe := r.Test.Recovery.Writes
-	if probe == nil || probe.Verdict("").Status == checker.Valid {
+	if !liveness.LacksWrites(r.Test.Recovery) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{"writes after the faults", func() checker.Verdict {
-		if r.Test.Recovery.Unreliable && probe.LastWrite > 0 {
-			return recovery.ThinVerdict("No write succeeded")
-		}
-		return probe.Verdict(r.excuse(blame.Failure{Demand: blame.AnyWrite, Attempts: probe.Failures, IsUnclear: probe.Unclear}))
+		return liveness.CheckWrites(r.Test.Recovery, r.evidenceAfterFaults())
 	}})
 }
 
 // evidenceAfterHealing checks that nothing else that worked before the faults was missing after them.
 func evidenceAfterHealing(r Recorded) (checker.Property, error) {
-	gaps := gapsOf(r.Test)
-	if len(gaps) == 0 {
+	found := r.Test.Recovery
+	found.Gaps = gapsOf(r.Test)
+	if len(found.Gaps) == 0 {
 		return nil, nil
 	}
-	return asProperty(metadataProperty{recovery.GapsProperty, func() checker.Verdict {
-		if r.Test.Recovery.Unreliable {
-			return recovery.ThinVerdict(recovery.Missing(gaps[0]))
-		}
-		return gaps.Verdict(r.excuse(blame.Failure{Demand: blame.EveryRequest}))
+	return asProperty(metadataProperty{liveness.GapsProperty, func() checker.Verdict {
+		return liveness.CheckGaps(found, r.evidenceAfterFaults())
 	}})
 }
 
@@ -102,17 +94,17 @@ func servedAfterHealing(r Recorded) (checker.Property, error) {
 	} else if len(silent) > 0 {
 		notes = nodelog.LastLines(r.Dir.Files(), slices.Sorted(maps.Keys(silent)))
 	}
-	return asProperty(expect.Served{
+	return asProperty(liveness.Served{
 		Healed: time.Duration(r.Test.Healed), Within: r.Test.RecoveryTime(),
-		Exited: r.Test.Exited, Unresponsive: silent, Observations: seen, Notes: notes, Doubt: r.excuse(blame.Failure{Demand: blame.AnyOperation}),
-		Lasting: lastingKinds(r.Test),
+		Exited: r.Test.Exited, Unresponsive: silent, Observations: seen, Notes: notes, Lasting: lastingKinds(r.Test),
+		Doubt: r.evidenceAfterFaults().Exemption(liveness.Failure{Demand: liveness.AnyOperation}),
 	})
 }
 
-// excuse says why the store need not be to blame for having missed a demand after the faults, or returns "".
-func (r Recorded) excuse(f blame.Failure) string {
+// evidenceAfterFaults returns the facts that may exempt the store from a demand after the faults.
+func (r Recorded) evidenceAfterFaults() liveness.Evidence {
 	t := r.Test
-	evidence := blame.Run{
+	evidence := liveness.Evidence{
 		Deaths: r.deaths(), HasExits: len(t.Recovery.Exits) > 0, Opaque: opaqueFaults(t), Unsurvivable: t.Recovery.Unsurvivable,
 		IsHealed: t.Healed > 0, IsInterrupted: t.Interrupted, IsExternal: t.Traits().External,
 		HasUpgrades: len(t.Upgrades) > 0, HasOwnWorkload: !isBuiltIn(r.Workload),
@@ -129,27 +121,19 @@ func (r Recorded) excuse(f blame.Failure) string {
 	isMinority := 2*(len(t.Recovery.Down)+len(t.Crashed)) < len(t.Nodes) && len(t.NodeRoles()) == 1
 	evidence.NeedsNoDownNode = t.MajorityServes && isMinority
 
-	return evidence.Excuse(f)
+	return evidence
 }
 
 // findDeaths returns the exits that the machine caused. It may read all logs for each exit.
-func findDeaths(d record.Dir, t record.Record) (deaths []blame.Death) {
+func findDeaths(d record.Dir, t record.Record) (deaths []liveness.Death) {
 	allowed := t.AllowedLines()
 	for _, exit := range t.Recovery.Exits {
 		if exit.Killed {
 			cause := fmt.Sprintf("Something outside the run killed %s, perhaps for lack of memory", exit.Node)
-			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: cause})
+			deaths = append(deaths, liveness.Death{Node: exit.Node, Cause: cause})
 		} else if quote, ok := d.Logs(t).DiedOf(nodelog.Shortage, exit, allowed); ok {
-			deaths = append(deaths, blame.Death{Node: exit.Node, Cause: "The cause may be the machine: " + quote})
+			deaths = append(deaths, liveness.Death{Node: exit.Node, Cause: "The cause may be the machine: " + quote})
 		}
 	}
 	return deaths
-}
-
-// downtimesOf returns the times at which a node was starting or had exited.
-func downtimesOf(t record.Record) (all []expect.Downtime) {
-	for _, d := range t.Recovery.Downtimes {
-		all = append(all, expect.Downtime(d))
-	}
-	return all
 }

@@ -20,7 +20,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
-	"senkei/harness/verdict/internal/blame"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 )
 
@@ -74,7 +74,7 @@ func (rc *runChecker) probeName() string { return filepath.Base(rc.dir.Files().P
 func (rc *runChecker) reportWrongAnswers(violations []checker.Verdict, held *parallel.History) []checker.Verdict {
 	reason := fmt.Sprintf("%s The operations after the final reads are in %s.", violations[0].Reason, rc.probeName())
 	if !isBuiltIn(rc.workload) {
-		return unprovedAnswers(reason + " " + blame.OwnWorkload + ".")
+		return unprovedAnswers(reason + " " + liveness.OwnWorkload + ".")
 	}
 
 	// The verdict has no evidence, because the report can picture only operations of the history.

@@ -9,9 +9,9 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
 	"senkei/harness/record/promise"
+	"senkei/harness/record/recovery"
 	"senkei/harness/report"
-	"senkei/harness/verdict/internal/blame"
-	"senkei/harness/verdict/internal/expect"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -35,7 +35,7 @@ func describeRestarts(t record.Record, content *report.Report, polls []polling.O
 
 // exits returns those of the run's downtimes in which a node had exited. The others are slow restarts, which are the store's
 // own doing. Each begins at the earliest time at which the node may have exited.
-func (r Recorded) exits(applied nemesis.Schedule, polls []polling.Observation) (exits []blame.Exit) {
+func (r Recorded) exits(applied nemesis.Schedule, polls []polling.Observation) (exits []liveness.Exit) {
 	t, deaths := r.Test, r.deaths()
 
 	// A correct node may exit when it finds the damage of a fault that it need not survive.
@@ -50,8 +50,9 @@ func (r Recorded) exits(applied nemesis.Schedule, polls []polling.Observation) (
 			continue
 		}
 
-		byMachine := slices.ContainsFunc(deaths, func(death blame.Death) bool { return death.Node == d.Node })
-		exit := blame.Exit{Node: d.Node, From: max(0, d.From-blame.ExitUncertainty), To: d.To}
+		byMachine := slices.ContainsFunc(deaths, func(death liveness.Death) bool { return death.Node == d.Node })
+		exit := liveness.Exit{Downtime: d}
+		exit.From = max(0, d.From-liveness.ExitUncertainty)
 		exit.IsOwn = hasExited && !byMachine && !mayBeDamaged
 		if exit.IsOwn {
 			exit.From = max(exit.From, lastAnswer(polls, d.Node, d.From))
@@ -73,7 +74,7 @@ func lastAnswer(polls []polling.Observation, n history.NodeID, before time.Durat
 
 // briefStartups returns the times from the restart of a crashed node until it answered a poll, if it missed one first.
 // It covers the startups that may be too brief for the runner's inspector, which records the others.
-func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Observation) (all []expect.Downtime) {
+func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Observation) (all []recovery.Downtime) {
 	since := func(at time.Duration) int {
 		return sort.Search(len(polls), func(i int) bool { return polls[i].SentAt >= at })
 	}
@@ -85,7 +86,7 @@ func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Ob
 		restart := step.At + step.For
 		for _, n := range step.Fault.Damage().Nodes {
 			if back, ok := endOfSilence(polls[since(restart):since(restart+2*record.InspectInterval)], n); ok {
-				all = append(all, expect.Downtime{Node: n, From: restart, To: back})
+				all = append(all, recovery.Downtime{Node: n, From: restart, To: back})
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
+	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -258,7 +259,7 @@ func infrastructureFailure(t record.Record) (unknown checker.Verdict, hasFailed 
 }
 
 // listsViolations names the checks whose parts are violations, and not expectations.
-var listsViolations = []string{changes.Log{}.Name(), recovery.GapsProperty, checker.NoEffect().Name()}
+var listsViolations = []string{changes.Log{}.Name(), liveness.GapsProperty, checker.NoEffect().Name()}
 
 // checkProperties returns the verdicts of the run's checks other than the workload's own property.
 func (rc *runChecker) checkProperties(ctx context.Context, h *parallel.History, lim checker.Limits) []checker.Verdict {

@@ -19,7 +19,7 @@ type Runtime struct {
 	// ChecksInvariants is set if the runtime looks inside the nodes. It then compares their replicas, and detects their
 	// crashes, in place of the harness.
 	ChecksInvariants bool
-	// OwnLivenessRule is set if the runtime has a rule for liveness that replaces the one of package recovery.
+	// OwnLivenessRule is set if the runtime has a rule for liveness that replaces the one of package liveness.
 	OwnLivenessRule bool
 	// External is set if Senkei did not start the cluster. It sees neither the nodes' data nor their other clients.
 	External bool

@@ -1,4 +1,5 @@
-// Package recovery holds the rule of evidence: what worked before the faults must work after them.
+// Package recovery defines the stored evidence on how a store came back from the faults. What worked before them must
+// work after them:
 //
 //   - Every key with an acknowledged update is read.
 //   - Each form of request that had an effect has one again, through each node that is known to share that work.
@@ -6,14 +7,10 @@
 //   - Every node starts, stays up and answers, and the replicas agree.
 //
 // The runner learns from the run's operations what worked, and its probe demands it again. It fills in a
-// [Record] with whatever is missing, and the verdicts follow from that. Missing evidence makes a run invalid only if a
-// node is dead or hangs, or if no node serves a request. Any other gap makes it unknown.
+// [Record] with whatever is missing, and package liveness decides the verdicts from that.
 package recovery
 
 import (
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"senkei/checker"
@@ -22,7 +19,7 @@ import (
 	"senkei/internal/base/textfmt"
 )
 
-// The kinds of this package's verdicts. They are stored in result.json.
+// The kinds of the verdicts on a [Record]. They are stored in result.json.
 const (
 	// Exited means that a node exited on its own, or was down at the end.
 	Exited checker.Kind = "node-exited"
@@ -128,104 +125,5 @@ func (r *Record) AddExits(err error) {
 		for _, joined := range err.Unwrap() {
 			r.AddExits(joined)
 		}
-	}
-}
-
-// NodesVerdict judges whether every node started and stayed up. doubt, if not empty, is a sentence that says why the
-// store need not be to blame.
-func (r Record) NodesVerdict(doubt string) checker.Verdict {
-	if r.Faults == 0 && doubt == "" {
-		doubt = "There was no fault, so the command that starts the node may be wrong"
-	}
-	if reason := r.describeFailedStarts(); reason != "" {
-		return accuse(NoRestart, "a node cannot start again", reason, doubt)
-	}
-	v := checker.Verdict{Kind: Exited, Summary: checker.SummaryUnknown}
-	switch {
-	case len(r.Exits) > 0:
-		v.Reason = r.WithRestart(r.Exits[0].Text)
-	case len(r.Down) > 0:
-		v.Reason = fmt.Sprintf("%s did not come back in time after a fault", r.Down[0].Node)
-	default:
-		return checker.Verdict{Status: checker.Valid}
-	}
-	return v
-}
-
-// WithRestart adds to the reason of a verdict that the first node that exited came back, if it did.
-func (r Record) WithRestart(reason string) string {
-	if len(r.Exits) == 0 || !slices.Contains(r.Restarted, r.Exits[0].Node) {
-		return reason
-	}
-
-	n, start := r.Exits[0].Node, "The next start"
-	if slices.ContainsFunc(r.Exits[1:], func(e cluster.ExitError) bool { return e.Node == n }) {
-		start = "A later start"
-	}
-	return fmt.Sprintf("%s. %s of %s worked", strings.TrimSuffix(reason, "."), start, n)
-}
-
-// describeFailedStarts explains the first node that cannot start, and names the others. It returns "" if there is none.
-func (r Record) describeFailedStarts() (text string) {
-	var others []history.NodeID
-	for _, d := range r.Down {
-		exit, exited := r.lastExit(d.Node)
-		tried := textfmt.Duration(d.Tried.Truncate(time.Second))
-		switch {
-		case !d.CannotStart():
-		case text != "":
-			others = append(others, d.Node)
-		case d.Start == Hangs:
-			text = fmt.Sprintf("%s was restarted and runs, but was not ready after %s without any fault.", d.Node, tried)
-		case exited:
-			text = fmt.Sprintf("%s exited whenever it was started, and still did after %s without any fault. "+
-				"The last time, %s.", d.Node, tried, exit.Text)
-		}
-	}
-	if len(others) > 0 {
-		text += fmt.Sprintf(" %s did not start either.", textfmt.Enumerate(others))
-	}
-	return text
-}
-
-func (r Record) lastExit(n history.NodeID) (_ cluster.ExitError, found bool) {
-	for _, exit := range slices.Backward(r.Exits) {
-		if exit.Node == n {
-			return exit, true
-		}
-	}
-	return cluster.ExitError{}, false
-}
-
-// Verdict judges whether the store accepted a write after the faults. doubt is as for [Record.NodesVerdict].
-func (p WriteProbe) Verdict(doubt string) checker.Verdict {
-	switch {
-	case p.Succeeded && p.LastWrite > 0:
-		return checker.Verdict{Status: checker.Valid}
-	case p.Succeeded:
-		return checker.Verdict{
-			Kind: checker.InsufficientCoverage, Summary: checker.SummaryUnknown,
-			Reason: "no write succeeded before the final reads", Remedy: checker.MoreService,
-		}
-	case p.LastWrite == 0:
-		return checker.Verdict{
-			Kind: ReadOnly, Summary: checker.SummaryUnknown,
-			Reason: "no write succeeded in the whole run; the clients may be sending wrong requests. " + p.Cause,
-		}
-	}
-	reason := fmt.Sprintf("The last write succeeded at %.1f s. The store answered the final reads, but none of the %s "+
-		"that followed succeeded, until %.1f s. %s", p.LastWrite.Seconds(), textfmt.Count(p.Failures, "write"),
-		p.Until.Seconds(), textfmt.Sentence(p.Cause))
-	return accuse(ReadOnly, "the store never accepted another write", reason, doubt)
-}
-
-// accuse returns an Invalid verdict, or an Unknown one if there is doubt.
-func accuse(kind checker.Kind, summary, reason, doubt string) checker.Verdict {
-	if doubt != "" {
-		return checker.Verdict{Kind: kind, Summary: checker.SummaryUnknown, Reason: reason + " " + doubt + "."}
-	}
-	return checker.Verdict{
-		Status: checker.Invalid, Kind: kind, Summary: summary,
-		Reason: reason + " If the store only needs more time, raise times.recover in the description.",
 	}
 }

@@ -34,7 +34,8 @@ var pure = []string{
 
 	// plan and harness
 	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
-	"harness/systems/reference", "harness/verdict/internal/blame", "harness/record/election", "harness/verdict/internal/expect",
+	"harness/systems/reference", "harness/record/election",
+	"harness/verdict/internal/liveness", "harness/verdict/internal/runcheck",
 	"harness/record/replicas", "harness/record/signature", "harness/record/polling", "harness/record/recovery",
 
 	// run and features

@@ -76,11 +76,11 @@ func constantsOfType(s source, pkg, name string) (values []string) {
 
 // mayLackKind lists the packages and files that set a status of Invalid without a kind, with the reason.
 var mayLackKind = map[string]string{
-	"checker/consistency":                       "its own type of verdict; sessions.go converts it",
-	"checker/isolation":                         "its own type of verdict; property.go converts it",
-	"harness/verdict/internal/expect/expect.go": "expectation.check adds the kind",
-	"internal/run/tally":                        "verdicts on many runs",
-	"internal/replay/proof":                     "verdicts on many runs",
+	"checker/consistency": "its own type of verdict; sessions.go converts it",
+	"checker/isolation":   "its own type of verdict; property.go converts it",
+	"harness/verdict/internal/liveness/expectations.go": "expectation.check adds the kind",
+	"internal/run/tally":    "verdicts on many runs",
+	"internal/replay/proof": "verdicts on many runs",
 
 	"internal/run/experiment/experimenttest": "a fake, whose runs come with their signatures",
 	"internal/replay/plan.go":                "the outcome of a plan comes with its signatures",
