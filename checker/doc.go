@@ -12,6 +12,8 @@
 //   - consistency checks weaker properties of registers.
 //   - isolation checks the isolation levels of transactions.
 //   - durability finds permanently lost writes.
+//   - promise tolerates the anomalies that a store's weaker guarantees permit.
+//   - election finds two leaders of one term, and replicas compares the states that the nodes report.
 //   - specs registers the built-in models by name.
 //   - certificate and verify define proofs of verdicts, and check them without a search.
 package checker

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"senkei/harness/report"
+
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
@@ -14,7 +16,6 @@ import (
 	"senkei/harness"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
-	"senkei/harness/record/untested"
 	"senkei/harness/runner"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
@@ -116,7 +117,7 @@ func nextTest(cmd *cobra.Command, t record.Record) string {
 		}
 	}
 
-	needed := untested.SearchFlags(t.NotTested)
+	needed := report.SearchFlags(t.NotTested)
 	if traits.Of(t.Runtime).VirtualClock {
 		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule", "--results")
 		sweep := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).Args(needed...)

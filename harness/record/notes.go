@@ -4,12 +4,13 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/report"
+
 	"senkei/checker"
+	"senkei/checker/replicas"
 	"senkei/harness/cluster"
 	"senkei/harness/record/recovery"
-	"senkei/harness/record/replicas"
 	"senkei/harness/record/signature"
-	"senkei/harness/record/untested"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
@@ -158,7 +159,7 @@ func (r Result) Warnings() []string {
 
 // SearchWarnings is [Result.Warnings] for one run of many. It adds the omissions that no other run makes up for.
 func (r Result) SearchWarnings() []string {
-	return append(r.Warnings(), untested.SearchNotes(r.NotTested)...)
+	return append(r.Warnings(), report.SearchNotes(r.NotTested)...)
 }
 
 // TypedNotes returns the run's notes with their kinds. These are t.NoteKinds, unless only the lists of texts were written,

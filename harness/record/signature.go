@@ -8,7 +8,6 @@ import (
 	"senkei/checker"
 	"senkei/checker/parallel"
 	"senkei/harness/record/assertions"
-	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
 	"senkei/harness/record/signature"
 	"senkei/history"
@@ -153,7 +152,7 @@ func (t Test) crashes(applied nemesis.Schedule) (all []signature.Crash) {
 			c.Fault = signature.DiskLoss
 		case crash.Power || kind == nemesis.Power{}.Kind():
 			c.Fault = signature.PowerCut
-		case promise.IsCrash(kind, t.Defined) && !(isDisk && nemesis.Survivable(step.Fault)):
+		case IsCrash(kind, t.Defined) && !(isDisk && nemesis.Survivable(step.Fault)):
 			c.Fault = signature.Kill
 		default:
 			continue

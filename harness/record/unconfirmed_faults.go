@@ -1,10 +1,8 @@
 package record
 
 import (
-	"slices"
 	"time"
 
-	"senkei/harness/record/promise"
 	"senkei/nemesis"
 )
 
@@ -37,13 +35,4 @@ func AsPendingKills(deviations []nemesis.Deviation) (kills nemesis.Schedule) {
 		}
 	}
 	return kills
-}
-
-// CrashFinder returns the rule by which the checks find the run's crashes.
-func (t Record) CrashFinder() promise.CrashFinder {
-	isUnrecordedCrash := func(d nemesis.Deviation) bool {
-		isPartial := slices.ContainsFunc(t.PartialFaults, func(at time.Duration) bool { return d.From <= at && at <= d.To })
-		return d.Cause == nemesis.FaultUnconfirmed && !isPartial && promise.IsCrash(d.Kind, t.Defined)
-	}
-	return promise.CrashFinder{Defined: t.Defined, Unconfirmed: slices.ContainsFunc(t.Deviations, isUnrecordedCrash)}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"senkei/harness/record/promise"
+	"senkei/checker/promise"
 )
 
 // Simulated is the Test.Runtime of runs on virtual time whose nodes are state machines.

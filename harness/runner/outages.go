@@ -2,12 +2,13 @@ package runner
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
+	"senkei/checker/promise"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -24,7 +25,7 @@ func (r *run) recordOutages() {
 
 	certain := findOutages(down, r.test.NodeRoles())
 
-	isNoCrash := func(d nemesis.Deviation) bool { return !promise.IsCrash(d.Kind, r.test.Defined) }
+	isNoCrash := func(d nemesis.Deviation) bool { return !record.IsCrash(d.Kind, r.test.Defined) }
 	mayBeDown := record.AsPendingKills(slices.DeleteFunc(r.injector.Deviations(), isNoCrash))
 	r.outcome.Outages = findOutages(append(down, mayBeDown...), r.test.NodeRoles())
 
@@ -47,10 +48,40 @@ func asKill(n history.NodeID, from, to time.Duration) nemesis.Step {
 // checks every role, because Senkei does not know which one holds the data.
 func findOutages(applied nemesis.Schedule, roles cluster.Roles) (all []record.Outage) {
 	for _, role := range roles {
-		for _, o := range promise.FindOutages(applied, role.Nodes) {
+		for _, o := range outagesOf(applied, role.Nodes) {
 			all = append(all, record.Outage{From: record.Duration(o.From), To: record.Duration(o.To)})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b record.Outage) int { return cmp.Compare(a.From, b.From) })
+	return all
+}
+
+// outagesOf returns the periods in which the applied faults had taken down all the nodes. A store that keeps its
+// data only in memory may lose everything in such a period.
+//
+// A rolling restart of all nodes counts too, although some node is always up. Each node comes back empty, and
+// the next one may restart before the first has fetched the data from its peers.
+func outagesOf(applied nemesis.Schedule, nodes []history.NodeID) []promise.Outage {
+	defined := applied.Definitions()
+	crashed := slices.DeleteFunc(slices.Clone(applied), func(s nemesis.Step) bool {
+		return !record.IsCrash(s.Fault.Kind(), defined)
+	})
+	var all []promise.Outage
+	for _, last := range crashed {
+		o := promise.Outage{From: last.Begun, To: math.MaxInt64}
+		for _, n := range nodes {
+			until := time.Duration(-1)
+			for _, s := range crashed {
+				overlaps := s.Begun <= last.Begun && last.Begun <= s.At+s.For
+				if overlaps && slices.Contains(s.Fault.Damage().Nodes, n) {
+					until = max(until, s.At+s.For)
+				}
+			}
+			o.To = min(o.To, until)
+		}
+		if o.To >= 0 && !slices.Contains(all, o) {
+			all = append(all, o)
+		}
+	}
 	return all
 }

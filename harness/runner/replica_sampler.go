@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"senkei/checker/replicas"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
-	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/nemesis"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"senkei/harness/cluster"
-	"senkei/harness/record/situation"
+	"senkei/harness/runner/internal/situation"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"

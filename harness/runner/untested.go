@@ -6,8 +6,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/record/untested"
 	"senkei/harness/report"
+	"senkei/harness/runner/internal/untested"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/election"
 	"senkei/checker/parallel"
-	"senkei/harness/record/election"
-	"senkei/harness/record/replicas"
+	"senkei/checker/replicas"
 	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"

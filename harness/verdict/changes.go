@@ -6,8 +6,8 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/changes"
+	"senkei/checker/promise"
 	"senkei/harness/record"
-	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -6,7 +6,6 @@ import (
 	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
-	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -32,7 +31,7 @@ func (rc *runChecker) crashStopHint(v checker.Verdict, faults []history.FaultInt
 		return nil
 	}
 
-	restart := slices.IndexFunc(faults, func(f history.FaultInterval) bool { return promise.IsCrash(f.Kind, t.Defined) })
+	restart := slices.IndexFunc(faults, func(f history.FaultInterval) bool { return record.IsCrash(f.Kind, t.Defined) })
 	if restart < 0 || isViolatedWithoutFaults(v, faults[restart:]) {
 		return nil
 	}

@@ -11,14 +11,13 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/parallel"
+	"senkei/checker/replicas"
 	"senkei/harness/record"
 	"senkei/harness/record/facts"
 	"senkei/harness/record/nodedata"
 	"senkei/harness/record/nodelog"
 	"senkei/harness/record/polling"
-	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
-	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
 	"senkei/harness/record/signature"
 	"senkei/history"
@@ -51,7 +50,7 @@ func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *paral
 		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts,
 		Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
 		PromisesNothing: t.Promised == "none",
-		IsCrash:         func(kind string) bool { return promise.IsCrash(kind, t.Defined) },
+		IsCrash:         func(kind string) bool { return record.IsCrash(kind, t.Defined) },
 	}
 	run.NeedsBrokenOrder = r.Signature.Fault == signature.UnorderedPowerCut
 	if t.OrderTrial != nil {

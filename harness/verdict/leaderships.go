@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/election"
 	"senkei/harness/record"
-	"senkei/harness/record/election"
 	"senkei/harness/record/polling"
-	"senkei/harness/record/promise"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/nemesis"
@@ -131,7 +130,7 @@ func electionPolls(t record.Record, seen []polling.Observation, applied nemesis.
 	// A store that keeps nothing has declared that a crash takes its votes.
 	end := time.Duration(math.MaxInt64)
 	for _, s := range slices.Concat(applied, record.AsPendingKills(t.Deviations)) {
-		if t.Crash == record.KeepsNothing && promise.IsCrash(s.Fault.Kind(), t.Defined) {
+		if t.Crash == record.KeepsNothing && record.IsCrash(s.Fault.Kind(), t.Defined) {
 			end = min(end, s.Start())
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"senkei/checker"
 	"senkei/checker/converge"
 	"senkei/checker/parallel"
+	"senkei/checker/promise"
 	"senkei/harness/record"
-	"senkei/harness/record/promise"
 	"senkei/history"
 	"senkei/workloads"
 )

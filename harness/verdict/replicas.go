@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"senkei/checker"
+	"senkei/checker/replicas"
 	"senkei/harness/record"
-	"senkei/harness/record/replicas"
 	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/internal/base/textfmt"

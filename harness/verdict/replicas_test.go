@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker"
+	"senkei/checker/replicas"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
-	"senkei/harness/record/replicas"
 	"senkei/history"
 	"senkei/nemesis"
 )

@@ -8,7 +8,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/record"
 	"senkei/harness/record/polling"
-	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
 	"senkei/harness/report"
 	"senkei/harness/verdict/internal/liveness"
@@ -80,7 +79,7 @@ func briefStartups(t record.Record, applied nemesis.Schedule, polls []polling.Ob
 	}
 
 	for _, step := range applied {
-		if !promise.IsCrash(step.Fault.Kind(), t.Defined) {
+		if !record.IsCrash(step.Fault.Kind(), t.Defined) {
 			continue
 		}
 		restart := step.At + step.For

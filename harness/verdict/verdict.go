@@ -9,9 +9,9 @@ import (
 	"senkei/checker/changes"
 	"senkei/checker/parallel"
 	"senkei/checker/pipeline"
+	"senkei/checker/promise"
 	"senkei/checker/violation"
 	"senkei/harness/record"
-	"senkei/harness/record/promise"
 	"senkei/harness/record/recovery"
 	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
@@ -59,7 +59,7 @@ func (rc *runChecker) check(
 	r.DeletesAreApart = slices.Contains(t.With, history.Delete) && !t.Guarantees().IsWeak()
 	for i, fault := range h.Faults {
 		h.Faults[i].Text = violation.PlainCrash(fault.Text)
-		h.Faults[i].StaysDown = t.Crash == record.CrashStop && promise.IsCrash(fault.Kind, t.Defined)
+		h.Faults[i].StaysDown = t.Crash == record.CrashStop && record.IsCrash(fault.Kind, t.Defined)
 	}
 
 	if unknown, hasFailed := infrastructureFailure(t); hasFailed {

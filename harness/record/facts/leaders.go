@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"senkei/checker/election"
 	"senkei/checker/violation"
-	"senkei/harness/record/election"
 	"senkei/history"
 )
 

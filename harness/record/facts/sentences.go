@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/checker/election"
 	"senkei/checker/violation"
 	"senkei/harness/cluster/diskloss"
-	"senkei/harness/record/election"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )

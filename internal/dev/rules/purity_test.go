@@ -34,9 +34,8 @@ var pure = []string{
 
 	// plan and harness
 	"workloads", "nemesis/", "harness/cluster", "harness/cluster/diskloss", "harness/runner/loop",
-	"harness/systems/reference", "harness/record/election",
-	"harness/verdict/internal/liveness", "harness/verdict/internal/runcheck",
-	"harness/record/replicas", "harness/record/signature", "harness/record/polling", "harness/record/recovery",
+	"harness/systems/reference", "harness/verdict/internal/liveness", "harness/verdict/internal/runcheck",
+	"harness/record/signature", "harness/record/polling", "harness/record/recovery",
 
 	// run and features
 	"internal/sim", "internal/sim/internal/", "internal/sim/invariants", "internal/sim/rules", "internal/sim/steps",
@@ -44,8 +43,9 @@ var pure = []string{
 	"internal/course/explore",
 }
 
-// schedulers lists the packages below a pure folder that spread its work over the processors, within a time limit.
-var schedulers = []string{"checker/blackbox", "checker/parallel", "checker/pipeline"}
+// schedulers lists the packages below a pure folder that spread its work over the processors, within a time limit,
+// or call one that does.
+var schedulers = []string{"checker/blackbox", "checker/parallel", "checker/pipeline", "checker/promise"}
 
 // pureImports lists the external packages that pure packages may import. Their impure parts are
 // listed in impure.

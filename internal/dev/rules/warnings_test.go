@@ -25,7 +25,7 @@ const warningList = "docs/reference/warnings.md"
 var verdictPackages = []string{
 	"cmd/senkei/", "senkeitest/", "simtest",
 	"checker/changes", "checker/converge", "checker/linearizable/secondopinion", "checker/parallel", "checker/pipeline",
-	"checker/violation",
+	"checker/election", "checker/promise", "checker/replicas", "checker/violation",
 	"harness", "harness/record/", "harness/runner/", "harness/verdict/",
 	"internal/campaign", "internal/campaign/campaignrunner", "internal/campaign/matrix", "internal/certcheck",
 	"internal/course/labrunner", "internal/gosim/launch", "internal/hunt", "internal/maelstrom", "internal/replay/",

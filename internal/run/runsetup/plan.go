@@ -14,12 +14,12 @@ import (
 	"strings"
 	"time"
 
+	"senkei/checker/promise"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/compose/services"
 	"senkei/harness/cluster/owner"
 	"senkei/harness/record"
-	"senkei/harness/record/promise"
 	"senkei/harness/systems/declared/description"
 	"senkei/history"
 	"senkei/internal/base/cmdline"

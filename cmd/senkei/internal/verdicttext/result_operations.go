@@ -13,7 +13,6 @@ import (
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
 	"senkei/harness/record/facts"
-	"senkei/harness/record/untested"
 	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -271,7 +270,7 @@ func (v *Text) addNotes(r harness.Result) {
 // events.
 func describeEvents(r harness.Result) string {
 	// Without a failover, the count is that of the terms after restarts, and would seem to contradict "Not tested".
-	if slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == untested.Failover }) {
+	if slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == report.FailoverOmission }) {
 		r.Leaders = 0
 	}
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/record/promise"
+	"senkei/checker/promise"
 	"senkei/harness/runner/loop"
 	"senkei/history"
 )

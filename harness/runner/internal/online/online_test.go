@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/record/promise"
+	"senkei/checker/promise"
 	"senkei/history"
 	"senkei/workloads"
 )

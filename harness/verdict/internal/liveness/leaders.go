@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"senkei/checker"
-	"senkei/harness/record/election"
+	"senkei/checker/election"
 	"senkei/harness/record/polling"
 	"senkei/history"
 )

@@ -14,7 +14,6 @@ import (
 	"senkei/checker/parallel"
 	"senkei/checker/specs"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 // A correct server may make a write visible before its log is on disk.
@@ -25,7 +24,7 @@ func TestCrashMayRollBackUnacknowledgedDelete(t *testing.T) {
 }
 
 func testRollback(t *testing.T, update history.Func, value history.Value) {
-	status := func(acknowledged, crashed bool, defined ...nemesis.Definition) checker.Status {
+	status := func(acknowledged, crashed bool, defined map[string]bool) checker.Status {
 		b := history.NewBuilder()
 		now := time.Duration(0)
 		do := func(p history.Process, f history.Func, in, out history.Value, outcome history.Outcome) {
@@ -54,11 +53,11 @@ func testRollback(t *testing.T, update history.Func, value history.Value) {
 		_, verdict = c.CheckProperty(t.Context(), p, checker.Limits{})
 		return verdict.Status
 	}
-	require.Equal(t, checker.Valid, status(false, true))
-	require.Equal(t, checker.Invalid, status(false, false), "no node crashed")
-	require.Equal(t, checker.Invalid, status(true, true), "the write was acknowledged")
-	require.Equal(t, checker.Invalid, status(false, true, nemesis.Definition{Name: "kill"}), "it is only called kill")
-	require.Equal(t, checker.Valid, status(false, true, nemesis.Definition{Name: "kill", Effect: nemesis.Crashes}))
+	require.Equal(t, checker.Valid, status(false, true, nil))
+	require.Equal(t, checker.Invalid, status(false, false, nil), "no node crashed")
+	require.Equal(t, checker.Invalid, status(true, true, nil), "the write was acknowledged")
+	require.Equal(t, checker.Invalid, status(false, true, map[string]bool{"kill": false}), "it is only called kill")
+	require.Equal(t, checker.Valid, status(false, true, map[string]bool{"kill": true}))
 }
 
 func TestAnUnconfirmedCrashMayRollBackOnlyUnacknowledgedWrites(t *testing.T) {

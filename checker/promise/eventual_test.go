@@ -8,7 +8,6 @@ import (
 	"senkei/checker"
 	"senkei/checker/parallel"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 func TestUsersOwnCrashMayExplainDivergence(t *testing.T) {
@@ -16,9 +15,9 @@ func TestUsersOwnCrashMayExplainDivergence(t *testing.T) {
 	c := Checker{
 		History: parallel.Hold(history.History{Faults: []history.FaultInterval{{Kind: "reboot"}}}),
 		Promise: Promise{Crash: KeepsAcknowledged},
-		Crashes: CrashFinder{Defined: []nemesis.Definition{{Name: "reboot"}}},
+		Crashes: CrashFinder{Defined: map[string]bool{"reboot": false}},
 	}
 	require.False(t, c.mayBeRollback(core))
-	c.Crashes.Defined[0].Effect = nemesis.Crashes
+	c.Crashes.Defined["reboot"] = true
 	require.True(t, c.mayBeRollback(core))
 }

@@ -10,7 +10,6 @@ import (
 	"senkei/checker/consistency"
 	"senkei/checker/specs"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 // Outage is a period in which all nodes were down. A store whose promise is KeepsNothing may lose its data in
@@ -20,36 +19,6 @@ import (
 // that node. It ends when the first node is restarted.
 type Outage struct {
 	From, To time.Duration
-}
-
-// FindOutages returns the periods in which the applied faults had taken down all nodes. A store that keeps its
-// data only in memory may lose everything in such a period.
-//
-// A rolling restart of all nodes counts too, although some node is always up. Each node comes back empty, and
-// the next one may restart before the first has fetched the data from its peers.
-func FindOutages(applied nemesis.Schedule, nodes []history.NodeID) []Outage {
-	defined := applied.Definitions()
-	crashed := slices.DeleteFunc(slices.Clone(applied), func(s nemesis.Step) bool {
-		return !IsCrash(s.Fault.Kind(), defined)
-	})
-	var all []Outage
-	for _, last := range crashed {
-		o := Outage{From: last.Begun, To: math.MaxInt64}
-		for _, n := range nodes {
-			until := time.Duration(-1)
-			for _, s := range crashed {
-				overlaps := s.Begun <= last.Begun && last.Begun <= s.At+s.For
-				if overlaps && slices.Contains(s.Fault.Damage().Nodes, n) {
-					until = max(until, s.At+s.For)
-				}
-			}
-			o.To = min(o.To, until)
-		}
-		if o.To >= 0 && !slices.Contains(all, o) {
-			all = append(all, o)
-		}
-	}
-	return all
 }
 
 // perPeriodProperty wraps a property, such as linearizability, so that it tolerates data loss at the times when

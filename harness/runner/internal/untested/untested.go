@@ -9,8 +9,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
-	"senkei/harness/record/situation"
 	"senkei/harness/report"
+	"senkei/harness/runner/internal/situation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
@@ -56,9 +56,6 @@ type Run struct {
 	Undelivered int
 }
 
-// Failover is the name of the omission of a failover.
-const Failover = "failover"
-
 const describeLeader = "If a node can name it, add `leader` to the description."
 
 // List returns the run's omissions, the gravest first. It leaves out those that the store's size or promise rules out.
@@ -76,12 +73,12 @@ func (r Run) List() (all []report.Omission) {
 
 	// The run has tried these, so its user would take them for tested.
 	if r.DeleteObstacle != "" {
-		add(deletesName, "deletes", r.deleteRemedy())
+		add(report.DeletesOmission, "deletes", r.deleteRemedy())
 	}
 
 	// The basic faults.
 	if isReplicated && !r.Failover {
-		add(Failover, r.describeFailover(), r.failoverRemedy())
+		add(report.FailoverOmission, r.describeFailover(), r.failoverRemedy())
 	}
 	lacksMajority := len(r.Nodes) >= 3 && !r.testedMajority()
 	if lacksMajority && r.PromisesMajority {
@@ -131,7 +128,7 @@ func (r Run) List() (all []report.Omission) {
 			"description. The nodes' data is then compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] && r.DeleteObstacle == "" {
-		add(deletesName, "deletes", r.deleteRemedy())
+		add(report.DeletesOmission, "deletes", r.deleteRemedy())
 	}
 
 	// Further faults.
@@ -256,41 +253,4 @@ func (r Run) missedSituations() (count int) {
 		}
 	}
 	return count
-}
-
-const (
-	operationsName = "operations"
-	deletesName    = "deletes"
-)
-
-// Operations returns the omission of the workload's operations that the store lacks, if there are any.
-func Operations(lacking []history.Func) []report.Omission {
-	if len(lacking) == 0 {
-		return nil
-	}
-	names := textfmt.Enumerate(lacking)
-	remedy := advise("If the store has %s, describe that under `objects`.", names)
-	return []report.Omission{{Name: operationsName, Summary: names, Remedy: remedy}}
-}
-
-// SearchNotes returns a note on each omission that all runs of a search share. The runs make up for each other's
-// remaining omissions.
-func SearchNotes(all []report.Omission) (notes []string) {
-	for _, o := range all {
-		if o.Name == operationsName {
-			notes = append(notes, fmt.Sprintf("Not tested: %s. %s", o.Summary, o.Advice))
-		}
-	}
-	return notes
-}
-
-// SearchFlags returns the flags that a search needs after a run with these omissions. A search picks among all described
-// workloads, so it would spend many of its runs on deletes that this one has found to be untestable.
-func SearchFlags(all []report.Omission) []string {
-	for _, o := range all {
-		if o.Name == deletesName {
-			return o.Flags
-		}
-	}
-	return nil
 }

@@ -211,7 +211,7 @@ func (r Run) deleteRemedy() report.Remedy {
 	case r.DeleteObstacle != "":
 		remedy := advise("%s Deletes are tested if the store allows them, and a deleted key reads as `absent`. "+
 			"`--workload register` sends none.", textfmt.Sentence(r.DeleteObstacle))
-		remedy.Flags = []string{"--workload=register"} // for [SearchFlags]
+		remedy.Flags = []string{"--workload=register"} // for [report.SearchFlags]
 		return remedy
 	case r.SendsDeletes:
 		return advise("No delete succeeded. If the report shows no error of a delete, run longer.")

@@ -9,7 +9,6 @@ import (
 	"senkei/checker/observed"
 	"senkei/checker/parallel"
 	"senkei/history"
-	"senkei/nemesis"
 )
 
 // This file handles stores that promise only KeepsAcknowledged. Such a store may let clients read a write
@@ -27,22 +26,21 @@ import (
 // crashKinds lists the built-in fault kinds that end a node's processes or discard its unsynced writes.
 var crashKinds = []string{"kill", "power", "crash", "restart", "terminate", "memory", "disk"}
 
-// IsCrash reports whether faults of the given kind are crashes. If the user has defined a kind with this name, that
-// definition decides, even if the name is in crashKinds.
-func IsCrash(kind string, defined []nemesis.Definition) bool {
-	for _, d := range defined {
-		if d.Name == kind {
-			return d.Effect == nemesis.Crashes
-		}
-	}
-	return slices.Contains(crashKinds, kind)
-}
-
 // A CrashFinder finds the crashes of a run.
 type CrashFinder struct {
-	Defined []nemesis.Definition // the user's own kinds of fault
+	// Defined says for each of the user's own kinds of fault whether it is a crash.
+	Defined map[string]bool
 	// Unconfirmed is set if there may have been a crash that the history lacks.
 	Unconfirmed bool
+}
+
+// IsCrash reports whether faults of the given kind are crashes. If the user has defined a kind with this name, that
+// definition decides, even if the name is in crashKinds.
+func (c CrashFinder) IsCrash(kind string) bool {
+	if isCrash, isDefined := c.Defined[kind]; isDefined {
+		return isCrash
+	}
+	return slices.Contains(crashKinds, kind)
 }
 
 // Among returns the faults that are crashes. If one may be missing, it returns a single crash that spans the history.
@@ -50,7 +48,7 @@ func (c CrashFinder) Among(faults []history.FaultInterval) []history.FaultInterv
 	if c.Unconfirmed {
 		return []history.FaultInterval{{To: history.Never}}
 	}
-	return slices.DeleteFunc(slices.Clone(faults), func(f history.FaultInterval) bool { return !IsCrash(f.Kind, c.Defined) })
+	return slices.DeleteFunc(slices.Clone(faults), func(f history.FaultInterval) bool { return !c.IsCrash(f.Kind) })
 }
 
 // rollbackProperty wraps a property so that it tolerates rollbacks.
