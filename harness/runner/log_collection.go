@@ -9,8 +9,8 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
-	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
+	"senkei/harness/runner/internal/collector"
 	"senkei/internal/base/cmdline"
 )
 
@@ -41,11 +41,11 @@ func collectAssertions(
 	if err != nil || !t.Logs.Assertions {
 		return c, func() error { return nil }, nil
 	}
-	collector, err := assertions.Start(ctx, c, source, dir.Files(), traits.SecretsOf(sys).Text, t.Traits().External)
+	collecting, err := collector.Start(ctx, c, source, dir.Files(), traits.SecretsOf(sys).Text, t.Traits().External)
 	if err != nil {
 		return nil, nil, errors.Join(err, c.Close())
 	}
-	return collector.Guard(c), func() error { return collector.Stop(c.Nodes()) }, nil
+	return collecting.Guard(c), func() error { return collecting.Stop(c.Nodes()) }, nil
 }
 
 // markLogTimes notes when the logs of real nodes grow, until stop is called. The run's clock read zero at began.

@@ -9,7 +9,6 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/internal/stacktrace"
 	"senkei/harness/record"
-	"senkei/harness/record/assertions"
 	"senkei/harness/record/nodelog"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
@@ -30,7 +29,7 @@ func assertionsHeld(r Recorded) (checker.Property, error) {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{assertionsProperty, func() checker.Verdict {
-		return assertions.Check(r.Dir.Files(), r.Test.Nodes)
+		return checkAssertions(r.Dir.Files(), r.Test.Nodes)
 	}})
 }
 

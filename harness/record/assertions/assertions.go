@@ -1,8 +1,8 @@
-// Package assertions collects and checks the assertions that nodes make with the Antithesis SDK.
+// Package assertions reads the assertions that nodes make with the Antithesis SDK.
 //
 // When a node runs outside the Antithesis platform, the SDK writes its assertions to a local file, one JSON
-// object per line. The SDK empties that file whenever the node's process starts. A [Collector] therefore
-// copies new assertions to the run directory, both periodically and before each restart. The [Check] function
+// object per line. The SDK empties that file whenever the node's process starts. The runner therefore
+// copies new assertions to the run directory, both periodically and before each restart. The verdict
 // reads only those copies.
 //
 // A [Tally] takes the same assertions from client programs and workload programs.
@@ -11,11 +11,10 @@ package assertions
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"senkei/checker"
@@ -28,9 +27,12 @@ import (
 // runs outside Antithesis.
 const OutputVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
-// assertion is one report that the SDK wrote. The SDK defines the JSON names and the values of Type. If the Hit field
+// FileBytesMax bounds how much of a file of assertions is read.
+const FileBytesMax = 64 << 20
+
+// Assertion is one report that the SDK wrote. The SDK defines the JSON names and the values of Type. If the Hit field
 // is false, the report only announces that the assertion exists.
-type assertion struct {
+type Assertion struct {
 	ID        string `json:"id"`
 	Message   string `json:"message"`
 	Type      string `json:"assert_type"` // always, sometimes or reachability
@@ -42,7 +44,8 @@ type assertion struct {
 		Line int    `json:"begin_line"`
 	} `json:"location"`
 
-	unreadable bool // the line could not be decoded, so all other fields are zero
+	// Unreadable is set if the line could not be decoded, so that all other fields are zero.
+	Unreadable bool `json:"-"`
 }
 
 // truth is a condition. The Python SDK writes it as the caller gave it, so any value can stand for true or false.
@@ -87,46 +90,46 @@ func quoteNonFinite(line []byte) []byte {
 // cgoWarning is the ID of an assertion that the Go SDK, from 0.8 on, reports as failed in every program without cgo.
 const cgoWarning = "Go application under test compiled with CGO enabled"
 
-// parse returns the assertion in a line. It returns false for the SDK's other messages, and for an incomplete line.
+// Parse returns the assertion in a line. It returns false for the SDK's other messages, and for an incomplete line.
 // A complete line that mentions an assertion but cannot be decoded gives an unreadable assertion.
-func parse(line []byte) (assertion, bool) {
+func Parse(line []byte) (Assertion, bool) {
 	if !bytes.Contains(line, []byte("antithesis_assert")) {
-		return assertion{}, false
+		return Assertion{}, false
 	}
 	var message struct {
-		Assertion *assertion `json:"antithesis_assert"`
+		Assertion *Assertion `json:"antithesis_assert"`
 	}
 	if !json.Valid(line) {
 		line = quoteNonFinite(line)
 	}
 	if err := json.Unmarshal(line, &message); err != nil {
-		return assertion{unreadable: true}, bytes.HasSuffix(line, []byte("\n"))
+		return Assertion{Unreadable: true}, bytes.HasSuffix(line, []byte("\n"))
 	}
 	if message.Assertion == nil || message.Assertion.ID == cgoWarning {
-		return assertion{}, false
+		return Assertion{}, false
 	}
 	return *message.Assertion, true
 }
 
-// failed reports whether the assertion was violated. There are two ways to violate one:
+// HasFailed reports whether the assertion was violated. There are two ways to violate one:
 //
 //   - The condition of an "always" assertion was false.
 //   - An "unreachable" assertion was reached. The SDK writes such an assertion with the Type "reachability", and with
 //     MustHit set to false.
-func (a assertion) failed() bool {
+func (a Assertion) HasFailed() bool {
 	return a.Hit && (a.Type == "always" && !bool(a.Condition) || a.Type == "reachability" && !a.MustHit)
 }
 
-// satisfied reports whether the node reached the assertion, and the assertion passed.
-func (a assertion) satisfied() bool {
-	return a.Hit && !a.failed() && (bool(a.Condition) || a.Type == "reachability")
+// IsSatisfied reports whether the node reached the assertion, and the assertion passed.
+func (a Assertion) IsSatisfied() bool {
+	return a.Hit && !a.HasFailed() && (bool(a.Condition) || a.Type == "reachability")
 }
 
 // messageRunes bounds the length of a quoted message.
 const messageRunes = 120
 
 // String returns the message, followed by the place in the source if that is known.
-func (a assertion) String() string {
+func (a Assertion) String() string {
 	text := textfmt.Quote(textfmt.Truncate(a.Message, messageRunes))
 	if a.Location.File == "" {
 		return text
@@ -135,7 +138,7 @@ func (a assertion) String() string {
 }
 
 // place returns the assertion's file and line, or "" if they are unknown.
-func (a assertion) place() string {
+func (a Assertion) place() string {
 	if a.Location.File == "" {
 		return ""
 	}
@@ -145,79 +148,34 @@ func (a assertion) place() string {
 // Failed is the kind of the verdict on a failed assertion.
 const Failed checker.Kind = "failed-assertion"
 
-// Check returns the verdict on the assertions that were collected from the nodes. The verdict is Invalid if
-// an assertion failed, and Unknown if one is unreadable or no node ever wrote an assertion file.
-//
-// A "sometimes" assertion that never held is not a failure, because a short run may never reach it. The
-// verdict's Reason says how many assertions never held.
-func Check(dir rundir.Dir, nodes []history.NodeID) checker.Verdict {
-	satisfied := map[string]bool{} // whether each reached or required assertion ever held, by ID
-	hadFile := false
-	var unreadableOn history.NodeID
-	for _, n := range nodes {
-		text, err := os.ReadFile(dir.NodeAssertions(n))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return checker.Verdict{Summary: checker.SummaryUnknown, Reason: err.Error()}
-		}
-		hadFile = true
-		for line := range bytes.Lines(text) {
-			a, ok := parse(line)
-			if ok && a.failed() {
-				return checker.Verdict{
-					Status: checker.Invalid, Kind: Failed, Summary: "an assertion of the store failed",
-					Reason: fmt.Sprintf("On %s, the assertion %s failed. Its details are in "+
-						"nodes/%[1]s.assertions.jsonl.", n, a),
-				}
-			}
-			if ok && a.unreadable {
-				unreadableOn = n
-			}
-			if ok && (a.Hit || a.MustHit) {
-				satisfied[a.ID] = satisfied[a.ID] || a.satisfied()
-			}
-		}
-	}
-	if unreadableOn != "" {
-		return checker.Verdict{
-			Summary: checker.SummaryUnknown,
-			Reason: fmt.Sprintf("%s wrote an assertion that cannot be read, and it may have failed: see "+
-				"nodes/%[1]s.assertions.jsonl", unreadableOn),
-		}
-	}
-	if !hadFile {
-		return checker.Verdict{
-			Summary: checker.SummaryUnknown,
-			Reason: "no node wrote the file of assertions: is the store built with the Antithesis SDK, and does " +
-				"ANTITHESIS_SDK_LOCAL_OUTPUT name that file?",
-		}
-	}
-	held := 0
-	for _, ok := range satisfied {
-		if ok {
-			held++
-		}
-	}
-	v := checker.Verdict{
-		Status: checker.Valid,
-		Reason: fmt.Sprintf("The store's own assertions: none failed, %d held, %d never came true.",
-			held, len(satisfied)-held),
-	}
-	if held > 0 && held == len(satisfied) {
-		v.Kind = checker.Measurement // there is nothing to warn of
-	}
-	return v
-}
-
 // EachFailed calls do with the message of each assertion that failed on a node, until do returns false. The
 // collector has masked its secrets.
 func EachFailed(dir rundir.Dir, n history.NodeID, do func(message string) bool) {
-	text, _ := os.ReadFile(dir.NodeAssertions(n)) // Check reports an unreadable file
+	text, _ := os.ReadFile(dir.NodeAssertions(n)) // the verdict reports an unreadable file
 	for line := range bytes.Lines(text) {
-		if a, ok := parse(line); ok && a.failed() && !do(a.Message) {
+		if a, ok := Parse(line); ok && a.HasFailed() && !do(a.Message) {
 			return
 		}
 	}
+}
+
+// WithoutSecrets masks the secrets in the strings of an assertion's line. It spares the SDK's own words, which decide
+// the verdict.
+func WithoutSecrets(line []byte, mask func(string) string) []byte {
+	return stringOrNonFinite.ReplaceAllFunc(line, func(quoted []byte) []byte {
+		var text string
+		if json.Unmarshal(quoted, &text) != nil {
+			return []byte(mask(string(quoted)))
+		}
+		if slices.Contains(sdkWords, text) || mask(text) == text {
+			return quoted
+		}
+		masked, _ := json.Marshal(mask(text)) // a string always has an encoding
+		return masked
+	})
+}
+
+// sdkWords lists the names and values by which Parse and HasFailed understand an assertion.
+var sdkWords = []string{
+	"antithesis_assert", "assert_type", "hit", "must_hit", "condition", "always", "sometimes", "reachability",
 }

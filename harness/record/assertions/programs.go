@@ -172,7 +172,7 @@ func (r *Reporter) copyNewBytes() error {
 		return errors.New("it must only append to their file")
 	case info.Size() == r.offset:
 		return nil
-	case info.Size()-r.offset > maxFileBytes:
+	case info.Size()-r.offset > FileBytesMax:
 		return errors.New("it reports them faster than they can be read, so let it report each only once")
 	}
 
@@ -225,7 +225,7 @@ func (r *Reporter) takeAssertion(line []byte) bool {
 	if !r.isClient && !bytes.HasSuffix(line, []byte("\n")) {
 		line = append(slices.Clip(line), '\n')
 	}
-	a, ok := parse(line)
+	a, ok := Parse(line)
 	if !ok {
 		return false
 	}
@@ -233,12 +233,12 @@ func (r *Reporter) takeAssertion(line []byte) bool {
 	message := textfmt.Truncate(t.Mask(cmp.Or(a.Message, a.ID, "without a message")), messageRunes)
 
 	switch {
-	case a.unreadable || !isComplete(a, line):
+	case a.Unreadable || !isComplete(a, line):
 		_, _ = r.log.Write(line)
 		r.noteDoubt("wrote an assertion that cannot be read, and it may have failed. It must be one line of JSON, with " +
 			"assert_type, and with hit and condition as booleans: " +
 			textfmt.Truncate(t.Mask(strings.TrimSpace(string(line))), detailsRunes))
-	case a.failed():
+	case a.HasFailed():
 		_, _ = r.log.Write(line)
 		details := textfmt.Truncate(t.Mask(detailsOf(line)), detailsRunes)
 		r.fail(cluster.FailedCheck{Message: message, Place: t.Mask(a.place()), Details: details})
@@ -247,7 +247,7 @@ func (r *Reporter) takeAssertion(line []byte) bool {
 			t.held = map[string]bool{}
 		}
 		if hasHeld, isListed := t.held[message]; isListed || len(t.held) < messagesMax {
-			t.held[message] = hasHeld || a.satisfied()
+			t.held[message] = hasHeld || a.IsSatisfied()
 		}
 	}
 	return true
@@ -255,7 +255,7 @@ func (r *Reporter) takeAssertion(line []byte) bool {
 
 // isComplete reports whether the assertion in a line has the fields that decide it. A program that writes its own JSON
 // may misspell one, and the zero value in its place would hide a failure or invent one.
-func isComplete(a assertion, line []byte) bool {
+func isComplete(a Assertion, line []byte) bool {
 	has := func(field string) bool { return bytes.Contains(line, []byte(`"`+field+`"`)) }
 	switch a.Type {
 	case "always", "sometimes":

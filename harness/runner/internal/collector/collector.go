@@ -1,18 +1,18 @@
-package assertions
+// Package collector copies the nodes' assertions to the run's directory, before a restart can erase them.
+package collector
 
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/record/assertions"
 	"senkei/harness/record/rundir"
 	"senkei/history"
 )
@@ -25,7 +25,6 @@ const (
 	// then lose whatever it wrote since our last poll.
 	pollInterval = 500 * time.Millisecond
 	readTimeout  = 10 * time.Second
-	maxFileBytes = 64 << 20
 )
 
 // Collector copies the nodes' assertions to a run directory. Its methods may be called from any goroutine.
@@ -45,9 +44,9 @@ type nodeFile struct {
 	mask       func(line string) string
 
 	mu      sync.Mutex
-	latest  []byte             // the file's complete lines at the latest read
-	seen    map[assertion]bool // assertions already copied, and failures from before the run
-	problem error              // why the copy may miss failures of this run, or nil
+	latest  []byte                        // the file's complete lines at the latest read
+	seen    map[assertions.Assertion]bool // assertions already copied, and failures from before the run
+	problem error                         // why the copy may miss failures of this run, or nil
 }
 
 // Start begins to collect assertions from the cluster, and passes their texts through mask. The caller must call Stop
@@ -69,7 +68,7 @@ func Start(
 		if err != nil {
 			return nil, err
 		}
-		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: mask, seen: map[assertion]bool{}}
+		f := &nodeFile{node: n, path: path, copy: dir.NodeAssertions(n), mask: mask, seen: map[assertions.Assertion]bool{}}
 		if preexisting {
 			if err := f.skipEarlierFailures(ctx, reader); err != nil {
 				return nil, err
@@ -87,12 +86,12 @@ func Start(
 // skipEarlierFailures marks the assertion failures that are already in the node's file as seen, so that they
 // are not copied to the run directory and blamed on this run.
 func (f *nodeFile) skipEarlierFailures(ctx context.Context, reader cluster.FileReader) error {
-	text, err := reader.ReadFile(ctx, f.node, f.path, maxFileBytes)
+	text, err := reader.ReadFile(ctx, f.node, f.path, assertions.FileBytesMax)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read the assertions of %s: %w", f.node, err)
 	}
 	for line := range bytes.Lines(text) {
-		if a, ok := parse(line); ok && a.failed() {
+		if a, ok := assertions.Parse(line); ok && a.HasFailed() {
 			f.seen[a] = true
 			// The node's assertion library (the Antithesis SDK) may report each assertion's failure only once.
 			// If this assertion fails again during the run, we may never hear of it, so warn the user.
@@ -121,7 +120,7 @@ func (f *nodeFile) poll(ctx context.Context, reader cluster.FileReader) {
 func (f *nodeFile) collect(ctx context.Context, reader cluster.FileReader) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	text, err := reader.ReadFile(ctx, f.node, f.path, maxFileBytes)
+	text, err := reader.ReadFile(ctx, f.node, f.path, assertions.FileBytesMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -136,8 +135,8 @@ func (f *nodeFile) collect(ctx context.Context, reader cluster.FileReader) error
 	}
 	unread, _ := bytes.CutPrefix(text, f.latest) // the whole text, if the file was emptied since the last read
 	for line := range bytes.Lines(unread) {
-		if a, ok := parse(line); ok && !f.seen[a] {
-			if _, err := fmt.Fprintf(file, "%s\n", f.withoutSecrets(bytes.TrimSpace(line))); err != nil {
+		if a, ok := assertions.Parse(line); ok && !f.seen[a] {
+			if _, err := fmt.Fprintf(file, "%s\n", assertions.WithoutSecrets(bytes.TrimSpace(line), f.mask)); err != nil {
 				return errors.Join(err, file.Close())
 			}
 			f.seen[a] = true
@@ -147,29 +146,8 @@ func (f *nodeFile) collect(ctx context.Context, reader cluster.FileReader) error
 	return file.Close()
 }
 
-// withoutSecrets masks the secrets in the strings of an assertion's line. It spares the SDK's own words, which decide
-// the verdict.
-func (f *nodeFile) withoutSecrets(line []byte) []byte {
-	return stringOrNonFinite.ReplaceAllFunc(line, func(quoted []byte) []byte {
-		var text string
-		if json.Unmarshal(quoted, &text) != nil {
-			return []byte(f.mask(string(quoted)))
-		}
-		if slices.Contains(sdkWords, text) || f.mask(text) == text {
-			return quoted
-		}
-		masked, _ := json.Marshal(f.mask(text)) // a string always has an encoding
-		return masked
-	})
-}
-
-// sdkWords lists the names and values by which parse and failed understand an assertion.
-var sdkWords = []string{
-	"antithesis_assert", "assert_type", "hit", "must_hit", "condition", "always", "sometimes", "reachability",
-}
-
 // describe names an assertion, without secrets.
-func (f *nodeFile) describe(a assertion) string {
+func (f *nodeFile) describe(a assertions.Assertion) string {
 	a.Message = f.mask(a.Message)
 	return a.String()
 }
