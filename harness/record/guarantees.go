@@ -80,8 +80,8 @@ func (t Record) NewComparison() *replicas.Comparison {
 	}
 }
 
-// ExcuseForDifference returns a clause that says why correct replicas may differ after the step, or "".
-func ExcuseForDifference(step nemesis.Step) string {
+// ExemptionForDifference returns a clause that says why correct replicas may differ after the step, or "".
+func ExemptionForDifference(step nemesis.Step) string {
 	switch {
 	case len(step.Fault.Damage().Lost) > 0:
 		return "a fault has damaged or replaced a node's data"

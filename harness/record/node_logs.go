@@ -19,9 +19,9 @@ func (t Record) AllowedLines() nodelog.Patterns {
 	return allowed
 }
 
-// ExcusedNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] may have
+// ExemptNodes returns the nodes that may stop with an error, because a fault that is not [nemesis.Survivable] may have
 // hit them, or because a role that they need went away while they were starting.
-func ExcusedNodes(applied nemesis.Schedule, deviations []nemesis.Deviation, held []cluster.HeldStart) map[history.NodeID]bool {
+func ExemptNodes(applied nemesis.Schedule, deviations []nemesis.Deviation, held []cluster.HeldStart) map[history.NodeID]bool {
 	hit := map[history.NodeID]bool{}
 	for _, h := range held {
 		if h.Exits > 0 {

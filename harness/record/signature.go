@@ -62,7 +62,7 @@ func (d Dir) Sign(r *Result, t Record, lookup func(key string) ([]history.Op, er
 			ofNodes = append(ofNodes, t.exitFailures(v, ofNodes)...)
 		case v.Status != checker.Invalid, isPlan && signature.IsLoss(v):
 		case v.Kind == recovery.Crashed || v.Kind == ForbiddenLine || v.Kind == assertions.Failed:
-			ofNodes = append(ofNodes, d.loggedFailures(t, v, ExcusedNodes(applied, t.Deviations, t.HeldStarts))...)
+			ofNodes = append(ofNodes, d.loggedFailures(t, v, ExemptNodes(applied, t.Deviations, t.HeldStarts))...)
 		case IsOutage(v.Kind):
 			ofService = ofService.With(signature.Run{}.Failures(v)...)
 		case v.Kind == recovery.WrongAnswer && probe.Extended != nil:

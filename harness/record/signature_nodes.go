@@ -28,7 +28,7 @@ var loggedSymptoms = map[checker.Kind]string{
 }
 
 // loggedFailures returns the panics, the forbidden lines or the failed assertions of which v reports the first.
-func (d Dir) loggedFailures(t Record, v checker.Verdict, excused map[history.NodeID]bool) (all []signature.NodeFailure) {
+func (d Dir) loggedFailures(t Record, v checker.Verdict, exempt map[history.NodeID]bool) (all []signature.NodeFailure) {
 	forbidden, _ := nodelog.Compile(t.Logs.Fail) // the checks have reported a bad pattern
 	allowed := t.AllowedLines()
 	general := signature.Signature{Property: signature.Node, Symptom: loggedSymptoms[v.Kind]}
@@ -49,7 +49,7 @@ func (d Dir) loggedFailures(t Record, v checker.Verdict, excused map[history.Nod
 		switch {
 		case v.Kind == assertions.Failed:
 			assertions.EachFailed(d.Files(), n, func(message string) bool { return add(message, "") })
-		case excused[n]:
+		case exempt[n]:
 		case v.Kind == ForbiddenLine:
 			nodelog.EachMatch(d.Files(), n, forbidden, allowed, func(line string) bool { return add(line, "") })
 		default:

@@ -246,8 +246,8 @@ func (d *deleteTrial) addTombstone(key, answer string) {
 	d.keys[key].hasTombstone = true
 }
 
-// excuseDeclinedKeys takes the deleted keys whose final reads were declined for tombstones, unless one has read as empty.
-func (r *run) excuseDeclinedKeys() {
+// exemptDeclinedKeys takes the deleted keys whose final reads were declined for tombstones, unless one has read as empty.
+func (r *run) exemptDeclinedKeys() {
 	if r.deletes == nil || r.deletes.hasEmptied {
 		return
 	}
@@ -303,7 +303,7 @@ func (r deleteRecorder) Complete(
 		out, outcome, errText = history.Output{}, history.Failed, "the deleted key holds "+string(out.Value)
 	}
 
-	// An unclear answer would weaken the run's evidence, and excuse the store for an outage.
+	// An unclear answer would weaken the run's evidence, and exempt the store from blame for an outage.
 	if isTombstone || request.in.F == history.Delete && answered.ErrKind == history.ReplyUnclear {
 		r.Classify(p, history.OtherError)
 	}

@@ -97,7 +97,7 @@ func (r *run) finish(p Parts) {
 	r.outcome.HeldStarts = heldStarts(c)
 	r.outcome.PeerListsDiffer = peerListsDiffer(c)
 
-	closeErr := r.excuseExits(r.releaseCluster(c))
+	closeErr := r.exemptExits(r.releaseCluster(c))
 	r.recordRecovery(closeErr)
 	r.checkExitsForFullDisk()
 	r.noteError(logErr)

@@ -148,7 +148,7 @@ func (r *run) readRemainingKeys(ctx context.Context, deadline time.Duration) (er
 		clients.UseFullTimeout()
 	}
 
-	r.excuseDeclinedKeys()
+	r.exemptDeclinedKeys()
 	unread, began := r.baseline.Unread(), r.cluster.Now()
 	defer func() { // an interruption must not hide a long wait
 		if waited := r.cluster.Now() - began; err != nil && waited >= r.test.RecoveryTime()/2 {

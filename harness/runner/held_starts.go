@@ -31,9 +31,9 @@ func withHeldStarts(applied nemesis.Schedule, held []cluster.HeldStart) nemesis.
 	return all
 }
 
-// excuseExits returns closeErr, the error of Cluster.Close, without the exits of the nodes that exited only for want of
+// exemptExits returns closeErr, the error of Cluster.Close, without the exits of the nodes that exited only for want of
 // another role. It notes these instead.
-func (r *run) excuseExits(closeErr error) error {
+func (r *run) exemptExits(closeErr error) error {
 	all := record.Unjoin(closeErr)
 	rest := slices.Clone(all)
 	for _, n := range r.test.Nodes {
@@ -44,7 +44,7 @@ func (r *run) excuseExits(closeErr error) error {
 
 		// An exit has no time, so one that is not accounted for keeps all those of its node.
 		others := slices.DeleteFunc(slices.Clone(rest), isExit)
-		if exits := len(rest) - len(others); exits == 0 || exits > excusedExits(r.outcome.HeldStarts, n) {
+		if exits := len(rest) - len(others); exits == 0 || exits > exemptExits(r.outcome.HeldStarts, n) {
 			continue
 		}
 		rest = others
@@ -58,8 +58,8 @@ func (r *run) excuseExits(closeErr error) error {
 	return errors.Join(rest...)
 }
 
-// excusedExits returns how often node n has exited for want of another role.
-func excusedExits(held []cluster.HeldStart, n history.NodeID) (count int) {
+// exemptExits returns how often node n has exited for want of another role.
+func exemptExits(held []cluster.HeldStart, n history.NodeID) (count int) {
 	for _, h := range held {
 		if h.Node == n {
 			count += h.Exits

@@ -15,14 +15,14 @@ import (
 
 func TestOnlyTheExitsForWantOfARoleAreExcused(t *testing.T) {
 	exit, other := cluster.ExitError{Node: "n1", Text: "n1 exited"}, cluster.ExitError{Node: "n2", Text: "n2 exited"}
-	excuse := func(closeErr error) error {
+	exempt := func(closeErr error) error {
 		r := &run{test: record.Record{Test: record.Test{Nodes: []history.NodeID{"n1", "n2"}}}}
 		r.outcome.HeldStarts = []cluster.HeldStart{{Node: "n1", Exits: 1}, {Node: "n2"}}
-		return r.excuseExits(closeErr)
+		return r.exemptExits(closeErr)
 	}
-	require.NoError(t, excuse(errors.Join(errors.Join(exit))))
-	require.EqualError(t, excuse(errors.Join(exit, other)), "n2 exited")
-	require.ErrorIs(t, excuse(errors.Join(exit, exit)), exit)
+	require.NoError(t, exempt(errors.Join(errors.Join(exit))))
+	require.EqualError(t, exempt(errors.Join(exit, other)), "n2 exited")
+	require.ErrorIs(t, exempt(errors.Join(exit, exit)), exit)
 }
 
 func TestANodeThatIsHeldBackCanCompleteAnOutage(t *testing.T) {

@@ -143,7 +143,7 @@ func (p *progress) runtimeLogsShowCrash() bool {
 // logsShowCrash searches the nodes' logs in dir for a fatal line. It begins at the given offsets, and advances them.
 func (p *progress) logsShowCrash(dir record.Dir, offsets map[history.NodeID]int64) bool {
 	allowed, err := nodelog.Compile(p.run.test.Logs.Allow)
-	if err != nil || len(record.ExcusedNodes(p.run.injector.Attempted(), nil, heldStarts(p.run.cluster))) > 0 {
+	if err != nil || len(record.ExemptNodes(p.run.injector.Attempted(), nil, heldStarts(p.run.cluster))) > 0 {
 		return false
 	}
 	return slices.ContainsFunc(p.run.test.Nodes, func(n history.NodeID) bool {

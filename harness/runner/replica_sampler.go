@@ -231,5 +231,6 @@ func (r *run) replicasHaveDiverged() bool {
 	if r.sampler == nil || !r.sampler.comparison.Violated() {
 		return false
 	}
-	return !slices.ContainsFunc(r.injector.Attempted(), func(s nemesis.Step) bool { return record.ExcuseForDifference(s) != "" })
+	allowsDifference := func(s nemesis.Step) bool { return record.ExemptionForDifference(s) != "" }
+	return !slices.ContainsFunc(r.injector.Attempted(), allowsDifference)
 }

@@ -55,10 +55,10 @@ func noIdleNode(r Recorded) (checker.Property, error) {
 	return asProperty(liveness.NoIdleNode{Nodes: t.ClientNodes(), Remedies: t.IdleRemedies, Downtimes: t.Recovery.Downtimes})
 }
 
-// excuseQuotedValues returns the verdict on a run whose store may have returned each value as a quoted string, such as "1"
+// exemptQuotedValues returns the verdict on a run whose store may have returned each value as a quoted string, such as "1"
 // for 1. Many correct stores keep only strings, and the description must then say so. Until it does, every read contradicts
 // the writes, so only the checks that need no values can accuse the store.
-func (rc *runChecker) excuseQuotedValues(run checker.Verdict, h *parallel.History) (_ checker.Verdict, isExcused bool) {
+func (rc *runChecker) exemptQuotedValues(run checker.Verdict, h *parallel.History) (_ checker.Verdict, isExempt bool) {
 	if run.Status != checker.Invalid || !rc.test.Described {
 		return run, false
 	}

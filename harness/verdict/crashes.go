@@ -42,8 +42,8 @@ func noCrashes(kinds nemesis.Table) RunProperty {
 
 		return asProperty(crashCheck{
 			Recorded: r, schedule: applied, allowed: allowed,
-			excused:      record.ExcusedNodes(applied, nil, r.Test.HeldStarts),
-			mayBeExcused: record.ExcusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts),
+			exempt:      record.ExemptNodes(applied, nil, r.Test.HeldStarts),
+			mayBeExempt: record.ExemptNodes(applied, r.Test.Deviations, r.Test.HeldStarts),
 		})
 	}
 }
@@ -53,8 +53,8 @@ type crashCheck struct {
 	schedule nemesis.Schedule // the faults that were applied
 	allowed  nodelog.Patterns
 
-	excused      map[history.NodeID]bool // see record.ExcusedNodes
-	mayBeExcused map[history.NodeID]bool // those, and the targets of such faults that were not confirmed
+	exempt      map[history.NodeID]bool // see record.ExemptNodes
+	mayBeExempt map[history.NodeID]bool // those, and the targets of such faults that were not confirmed
 }
 
 func (crashCheck) Name() string { return "no server crashed" }
@@ -78,12 +78,12 @@ func (c crashCheck) verdict(faults []history.FaultInterval) checker.Verdict {
 	classify := func(e nodelog.Error) {
 		isCrash := e.IsCrash() || c.exitedOnAssertion(e)
 		switch {
-		case isCrash && !c.mayBeExcused[e.Node]:
+		case isCrash && !c.mayBeExempt[e.Node]:
 			crash = cmp.Or(crash, &e)
 		case !isCrash && e.Cause == stacktrace.Network:
 		case e.Scope == stacktrace.Process && c.hasExited(e.Node): // nodesStayUp judges that, and never passes
 		case !c.faultExplains(e):
-			doubts.add(e, c.mayBeExcused[e.Node])
+			doubts.add(e, c.mayBeExempt[e.Node])
 		case len(explained) < explainedMax:
 			explained[nodelog.Quotation{Node: e.Node, Start: logline.Start(e.Line)}] = e
 		}
@@ -99,7 +99,7 @@ func (c crashCheck) verdict(faults []history.FaultInterval) checker.Verdict {
 		}
 	}
 	for _, e := range c.beforeFaults(explained, faults) {
-		doubts.add(e, c.mayBeExcused[e.Node])
+		doubts.add(e, c.mayBeExempt[e.Node])
 	}
 
 	switch {
@@ -131,12 +131,12 @@ func (c crashCheck) hasExited(n history.NodeID) bool {
 // faultExplains reports whether a fault that hit the node can have caused e.
 //
 // A process may stop rather than go on after a fault that it need not survive. But a node that goes on without one of its
-// threads is excused only if that thread died of the fault's own error.
+// threads is exempt only if that thread died of the fault's own error.
 func (c crashCheck) faultExplains(e nodelog.Error) bool {
 	if e.IsGap || e.Cause == stacktrace.Assertion {
 		return false
 	}
-	if e.Scope == stacktrace.Process && c.excused[e.Node] {
+	if e.Scope == stacktrace.Process && c.exempt[e.Node] {
 		return true
 	}
 
@@ -165,7 +165,7 @@ func (c crashCheck) beforeFaults(explained map[nodelog.Quotation]nodelog.Error, 
 
 	var early []nodelog.Error
 	for quotation, logged := range c.Dir.Logs(c.Test).Date(context.Background(), slices.Collect(maps.Keys(explained))) {
-		if e := explained[quotation]; logged.First < c.excusedFrom(e, faults) {
+		if e := explained[quotation]; logged.First < c.exemptFrom(e, faults) {
 			early = append(early, e)
 		}
 	}
@@ -173,9 +173,9 @@ func (c crashCheck) beforeFaults(explained map[nodelog.Quotation]nodelog.Error, 
 	return early
 }
 
-// excusedFrom returns the earliest time at which a fault can have caused e.
-func (c crashCheck) excusedFrom(e nodelog.Error, faults []history.FaultInterval) time.Duration {
-	wasHeld := record.ExcusedNodes(nil, nil, c.Test.HeldStarts)[e.Node]
+// exemptFrom returns the earliest time at which a fault can have caused e.
+func (c crashCheck) exemptFrom(e nodelog.Error, faults []history.FaultInterval) time.Duration {
+	wasHeld := record.ExemptNodes(nil, nil, c.Test.HeldStarts)[e.Node]
 	for _, span := range faults {
 		mayExplain := func(s nemesis.Step) bool {
 			isHarsh := !nemesis.Survivable(s.Fault) || e.Cause == stacktrace.Killed
@@ -190,20 +190,20 @@ func (c crashCheck) excusedFrom(e nodelog.Error, faults []history.FaultInterval)
 
 // logDoubts collects the errors in the nodes' logs that have two readings.
 type logDoubts struct {
-	first     nodelog.Error
-	isExcused bool // a fault that the node of first need not survive may have hit it
+	first    nodelog.Error
+	isExempt bool // a fault that the node of first need not survive may have hit it
 
 	all     stacktrace.Doubts
 	damning stacktrace.Doubts // those that make the run invalid once logs.fail lists them
 }
 
-func (d *logDoubts) add(e nodelog.Error, isExcused bool) {
+func (d *logDoubts) add(e nodelog.Error, isExempt bool) {
 	if d.all.Count == 0 {
-		d.first, d.isExcused = e, isExcused
+		d.first, d.isExempt = e, isExempt
 	}
 
 	d.all.Add(e.Expression)
-	if !isExcused && !e.IsGap {
+	if !isExempt && !e.IsGap {
 		d.damning.Add(e.Expression)
 	}
 }
@@ -223,7 +223,7 @@ func (d *logDoubts) describe(checks cluster.LogChecks) string {
 	default:
 		text = fmt.Sprintf("a thread or a process of %s may have died: it logged %s.", e.Node, e)
 	}
-	if d.isExcused && !d.first.IsGap {
+	if d.isExempt && !d.first.IsGap {
 		text += " A fault that it need not survive may be the cause."
 	}
 	if d.all.Count > 1 {

@@ -165,7 +165,7 @@ func (rc *runChecker) windowOf(ctx context.Context, v checker.Verdict, deaths []
 	case v.Kind == replicas.Diverged:
 		c, _ := compareSamples(rc.test, rc.dir) // the check has reported any error
 		w.From, w.To = c.Divergence()
-	case rc.test.Recovery.Unsurvivable != "": // the verdict may have excused the first node that failed
+	case rc.test.Recovery.Unsurvivable != "": // the verdict may have exempted the first node that failed
 	case len(v.Parts) > 0 && v.Parts[0].Kind == record.ForbiddenLine:
 		w.To = rc.firstForbiddenLine(ctx)
 		w.From = w.To

@@ -54,10 +54,10 @@ func noForbiddenLines(kinds nemesis.Table) RunProperty {
 // checkLines searches the nodes' logs for forbidden lines. A line is forbidden if it matches a pattern in
 // forbidden, unless it also matches one in allowed.
 //
-// Such a line makes the verdict Invalid. It is only Unknown if the node is excused (see record.ExcusedNodes), or if the line may
+// Such a line makes the verdict Invalid. It is only Unknown if the node is exempt (see record.ExemptNodes), or if the line may
 // be about a connection that Senkei closed.
 func (r Recorded) checkLines(forbidden, allowed nodelog.Patterns, applied nemesis.Schedule) checker.Verdict {
-	excused := record.ExcusedNodes(applied, r.Test.Deviations, r.Test.HeldStarts)
+	exempt := record.ExemptNodes(applied, r.Test.Deviations, r.Test.HeldStarts)
 
 	// A proxy cannot tell an abandoned connection from one on which a node awaits a rare message. Closing the latter is a
 	// fault of its own, unless the store had to survive lost connections anyway.
@@ -68,7 +68,7 @@ func (r Recorded) checkLines(forbidden, allowed nodelog.Patterns, applied nemesi
 		switch line, err := nodelog.Find(r.Dir.Files(), n, forbidden, allowed); {
 		case err != nil:
 			verdict = unproved("the log of %s was not read: %v", n, err)
-		case line != "" && excused[n]:
+		case line != "" && exempt[n]:
 			verdict = unproved("%s logged %s, but a fault that it need not survive may explain that. "+
 				"If such lines are harmless, put %s in the description", n, line, r.allowForbiddenLines(forbidden, allowed))
 		case line != "" && mayBeOurFault:

@@ -20,9 +20,9 @@ func isClusterViolation(v checker.Verdict) bool {
 	return v.Status == checker.Invalid && !slices.Contains(peerFreeViolations, v.Kind)
 }
 
-// excusePeerLists returns the verdict on a run whose trial has blamed the lists of peers. The store may have a bug as
+// exemptPeerLists returns the verdict on a run whose trial has blamed the lists of peers. The store may have a bug as
 // well, so the run is unknown, unless a node has failed.
-func excusePeerLists(t record.Record, run checker.Verdict) (_ checker.Verdict, isExcused bool) {
+func exemptPeerLists(t record.Record, run checker.Verdict) (_ checker.Verdict, isExempt bool) {
 	if t.PeerListTrial != record.PeerListsBlamed || !MayStemFromPeerLists(run) {
 		return run, false
 	}

@@ -20,7 +20,7 @@ func TestAViolationAmongDifferentPeerListsHasAWarningUntilItIsTried(t *testing.T
 
 func TestOnlyATrialThatBlamesThePeerListsExcusesAViolation(t *testing.T) {
 	status := func(trial record.PeerListTrial, parts ...checker.Verdict) checker.Status {
-		v, _ := excusePeerLists(record.Record{Outcome: record.Outcome{PeerListsDiffer: true, PeerListTrial: trial}}, checker.Merge("run", parts...))
+		v, _ := exemptPeerLists(record.Record{Outcome: record.Outcome{PeerListsDiffer: true, PeerListTrial: trial}}, checker.Merge("run", parts...))
 		return v.Status
 	}
 	stale := checker.Verdict{Status: checker.Invalid}

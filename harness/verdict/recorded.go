@@ -67,7 +67,7 @@ func (r Recorded) pollsShowingStalls() ([]polling.Observation, error) {
 }
 
 // splitLongPolls replaces each poll that waited long for a silent node by several of the usual length. Otherwise a store
-// that hangs would pass for a stall of Senkei, and so excuse itself. Time beyond the poll's timeout remains a gap.
+// that hangs would pass for a stall of Senkei, and so exempt itself. Time beyond the poll's timeout remains a gap.
 func splitLongPolls(t record.Record, seen []polling.Observation) (split []polling.Observation) {
 	if t.Healed == 0 {
 		return seen

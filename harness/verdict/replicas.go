@@ -72,7 +72,7 @@ func (p replicaProperty) Scan(_ iter.Seq2[string, []history.Op], faults []histor
 func (p replicaProperty) faultMayLast() bool {
 	unconfirmed := func(d nemesis.Definition) bool { return !d.Confirmed || d.Momentary }
 	return p.test.Healed == 0 || slices.ContainsFunc(opaqueFaults(p.test), unconfirmed) ||
-		len(record.ExcusedNodes(p.applied, p.test.Deviations, p.test.HeldStarts)) > 0 || len(p.test.Recovery.Down) > 0
+		len(record.ExemptNodes(p.applied, p.test.Deviations, p.test.HeldStarts)) > 0 || len(p.test.Recovery.Down) > 0
 }
 
 // doubt returns the earliest reason why correct replicas may differ.
@@ -88,7 +88,7 @@ func (p replicaProperty) doubt(faults []history.FaultInterval) replicas.Doubt {
 	}
 	for _, f := range faults {
 		for _, step := range p.applied {
-			if why := record.ExcuseForDifference(step); why != "" && step.Fault.Kind() == f.Kind {
+			if why := record.ExemptionForDifference(step); why != "" && step.Fault.Kind() == f.Kind {
 				return replicas.Doubt{From: f.Start, Why: why}
 			}
 		}

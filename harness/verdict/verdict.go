@@ -40,7 +40,7 @@ import (
 //  7. An answer that counts as a result had no readable value (addAnswerCheck).
 //
 // Two histories that are not linearizable leave the run unknown too: that of a store which quotes each value
-// (excuseQuotedValues), and that of one which fails only with different lists of peers (excusePeerLists).
+// (exemptQuotedValues), and that of one which fails only with different lists of peers (exemptPeerLists).
 
 // verdicts holds the verdicts of a run's checks.
 type verdicts struct {
@@ -97,21 +97,21 @@ func (rc *runChecker) check(
 	}
 	run, strict, err = checkPromise(ctx, r, store, lim)
 
-	run, isQuoted := rc.excuseQuotedValues(run, h)
-	run, isDueToLists := excusePeerLists(t, run)
+	run, isQuoted := rc.exemptQuotedValues(run, h)
+	run, isDueToLists := exemptPeerLists(t, run)
 	if isQuoted || isDueToLists {
 		rc.result.BrokenKeys, rc.result.Porcupine, r.Consistency = nil, nil, nil
 	}
 	return run, strict, err
 }
 
-// nodeFailures lists the kinds of violation that a node commits on its own. No excuse for a history covers them.
+// nodeFailures lists the kinds of violation that a node commits on its own. No exemption for a history covers them.
 var nodeFailures = []checker.Kind{recovery.Crashed, recovery.NoRestart, recovery.Unresponsive, record.ForbiddenLine}
 
-// replaceParts returns the verdict on a run in which an excuse takes the place of the parts that it covers.
-func replaceParts(run checker.Verdict, isCovered func(checker.Verdict) bool, excuse checker.Verdict) checker.Verdict {
+// replaceParts returns the verdict on a run in which an exemption takes the place of the parts that it covers.
+func replaceParts(run checker.Verdict, isCovered func(checker.Verdict) bool, exemption checker.Verdict) checker.Verdict {
 	others := slices.DeleteFunc(slices.Clone(run.Parts), isCovered)
-	return checker.Merge(run.Property, slices.Insert(others, 0, excuse)...)
+	return checker.Merge(run.Property, slices.Insert(others, 0, exemption)...)
 }
 
 // surgeSpans returns the times in which the requests of Senkei's own bursts ended. A burst sends hundreds of them into

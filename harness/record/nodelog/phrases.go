@@ -18,7 +18,7 @@ var (
 		"not enough space on the disk",
 	}
 	// Shortage holds the errors with which the machine denies a node something: disk space, memory, files or its port.
-	// They excuse only a node that died of them; see [Logs.DiedOf].
+	// They exempt only a node that died of them; see [Logs.DiedOf].
 	Shortage = slices.Concat(FullDisk, Phrases{
 		"out of memory", "Out of memory", "cannot allocate memory", "Cannot allocate memory",
 		"java.lang.OutOfMemoryError", " MemoryError", "std::bad_alloc", "memory allocation of ",

@@ -87,7 +87,7 @@ func (a *attempt) wasSlowToHeal(now time.Duration) bool {
 }
 
 // waitsForNodes reports whether f needs nodes to stop, start or answer. The time for that is the store's own, and so is
-// no excuse.
+// no exemption.
 func waitsForNodes(f nemesis.Fault) bool {
 	stopsNodes := len(f.Damage().Nodes) > 0 && !leavesProcessesAlive(f)
 	return stopsNodes || f.Damage().Momentary

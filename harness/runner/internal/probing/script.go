@@ -263,7 +263,7 @@ func (s *script) fail(b *Baseline, op history.Op) {
 		s.dequeuesDue = dequeuesMax
 	}
 
-	// A lock that the script itself has acquired is no excuse, unless its holder has left after a lost answer.
+	// A lock that the script itself has acquired is no exemption, unless its holder has left after a lost answer.
 	mayBeStuck := old != nil && old.holders > 0 && (s.furthest == 0 || s.hasLostAnswer)
 	mayBeHeld := mayBeStuck && op.In.F == history.Acquire && op.Outcome == history.Failed
 	canAwaitExpiry := b.clients.Object == history.OnLease && b.clients.OnVirtualTime
