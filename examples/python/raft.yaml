@@ -17,7 +17,7 @@ processes:
       - --id={{.ID}}
       - --listen={{.Listen "node"}}
       - --data={{.Data}}
-      - --nodes={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$n}}={{$.Addr "node" $n}}{{end}}
+      - --peers={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$n}}={{$.Addr "node" $n}}{{end}}
 ready:
   - http: GET /status
 leader: {http: GET /status, leader: leader, term: term, commit: commit, applied: commit, last: last, state: state}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/internal/run/usage"
@@ -63,5 +64,14 @@ three of them (senkei help python/raft.yaml), and senkei help simulate-node says
 		"all nodes and their peer addresses, as `NAME=HOST:PORT`")
 	flags.StringVar(&o.Listen, "listen", "127.0.0.1:7001", "`ADDRESS` for clients and the other nodes")
 	flags.StringVar(&o.Dir, "data", "data", "`FOLDER` for what the node writes")
+	flags.SetNormalizeFunc(nodesAsPeers)
 	return cmd
+}
+
+// nodesAsPeers accepts --nodes for --peers. The course tells its readers to copy a description, and their copies may have it.
+func nodesAsPeers(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	if name == "nodes" {
+		return "peers"
+	}
+	return pflag.NormalizedName(name)
 }
