@@ -26,9 +26,11 @@ type Record struct {
 	Outcome
 }
 
-// Derived holds the facts that a run learns from the system and the schedule, before its cluster starts. The verdict
-// needs them because it sees neither.
+// Derived holds the facts that the runner adds before the cluster starts. Most come from the system and the schedule,
+// which the verdict does not see.
 type Derived struct {
+	// RulesVersion is the [RulesVersion] by which the run was played.
+	RulesVersion int `json:"rules_version,omitempty"`
 	// KeyPrefix is the prefix that every key has in the store. The history records the keys without it. It is
 	// set only if the store may hold data from before the run.
 	KeyPrefix string `json:"key_prefix,omitempty"`

@@ -153,8 +153,6 @@ type Test struct {
 // Provenance says where, and by which command, a run was made. It has no effect on the run's course.
 type Provenance struct {
 	Replay string `json:"replay"` // the command that repeats the run
-	// RulesVersion is the [RulesVersion] by which the run was played. The runner sets it, and it has no effect on a run.
-	RulesVersion int `json:"rules_version,omitempty"`
 	// WorkDir is the absolute path of the folder in which the run was started. A replay needs it to find the store's
 	// files in another checkout. It is empty in files written by older versions.
 	WorkDir string `json:"work_dir,omitempty"`

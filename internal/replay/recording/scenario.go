@@ -204,12 +204,13 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{Failure: file.Failure, Before: file.Before, Version: file.Version, Known: file.Known}
-	if s.Test, err = parseSettings(file.Settings); err != nil {
+	settings, err := parseSettings(file.Settings)
+	if err != nil {
 		return nil, fmt.Errorf("settings: %w", err)
 	}
-	s.RulesVersion = cmp.Or(file.RulesVersion, s.Test.RulesVersion) // a file without the field has its rules in its settings
-	s.Test.RulesVersion = 0
+	s := &Scenario{Failure: file.Failure, Before: file.Before, Version: file.Version, Known: file.Known}
+	s.Test = settings.Test
+	s.RulesVersion = cmp.Or(file.RulesVersion, settings.RulesVersion) // a file without the field has its rules in its settings
 
 	faults := ""
 	if file.Faults != nil {
@@ -251,7 +252,7 @@ func parseScenario(r io.Reader) (*Scenario, error) {
 	)
 }
 
-func parseSettings(settings map[string]any) (t harness.Test, _ error) {
+func parseSettings(settings map[string]any) (t record.Record, _ error) {
 	text, err := json.Marshal(settings)
 	if err != nil {
 		return t, err
@@ -263,12 +264,12 @@ func parseSettings(settings map[string]any) (t harness.Test, _ error) {
 		return t, err
 	}
 
-	t = stored.Migrate().Test
+	t = stored.Migrate()
 	if t.System == "" || t.Runtime == "" || len(t.Nodes) == 0 || !filepath.IsLocal(t.Name) {
 		return t, errors.New("they need a plain name, a system, a runtime and nodes")
 	}
 	_, err = usage.FindWorkload(t.Workload)
-	options := runsetup.Options{Test: t, NodeCount: len(t.Nodes)}
+	options := runsetup.Options{Test: t.Test, NodeCount: len(t.Nodes)}
 	options.Skip = nil                              // it may name the store's own faults, and has had its effect on the scenario's
 	reference, _ := systems.Find(systems.Reference) // the ranges are the same for every store
 	return t, cmp.Or(err, options.Check(reference), t.Validate())

@@ -18,9 +18,9 @@ func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) record.SimulatedR
 	test := record.Record{Test: record.Test{
 		System: "node", Runtime: record.Simulated, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
 		Time: harness.Duration(p.Safety), OpTimeout: harness.Duration(p.Settings.Client.OpTimeout), Seed: p.Seed,
-		Nemesis:    o.Applied.Kinds(),
-		Provenance: record.Provenance{RulesVersion: record.RulesVersion},
+		Nemesis: o.Applied.Kinds(),
 	}}
+	test.RulesVersion = record.RulesVersion
 	test.LivenessUnjudged = o.Counts.Unsettled > 0
 	switch {
 	case o.Finding == nil:
