@@ -26,7 +26,7 @@ func TestFinalReadsWaitOnlyForWhatIsMissing(t *testing.T) {
 	} {
 		f := newFake()
 		test := Test{
-			Name: "fake", Workload: c.workload.Name, Promised: c.promised, Nodes: f.Nodes(), Clients: 3, Keys: 1,
+			Name: "fake", Workload: c.workload.Name, PromisedModel: c.promised, Nodes: f.Nodes(), Clients: 3, Keys: 1,
 			OpsPerKey: 100, Rate: 50, Time: Duration(time.Second),
 		}
 		dir, err := NewDir(t.TempDir(), test.Name, time.Now())

@@ -15,7 +15,7 @@ func forgetsLate(since time.Duration) bool { return since > 4*time.Second }
 func TestTheProbeIsHeldToAWeakModel(t *testing.T) {
 	for want, store := range map[string]damagedStore{"valid": {}, "invalid": {forgets: forgetsLate}} {
 		dir, _ := store.run(t, "local")
-		r := judgeAsOfAnEarlierRelease(t, dir, func(test *record.Record) { test.Promised = "sequential" })
+		r := judgeAsOfAnEarlierRelease(t, dir, func(test *record.Record) { test.PromisedModel = "sequential" })
 		require.Equal(t, want, r.Verdict, r.Reason)
 	}
 }

@@ -119,7 +119,7 @@ func TestMissingEvidenceGetsTheSameVerdictOnAnyClock(t *testing.T) {
 		"recovery: a node does not answer": {damagedStore{deadlocked: "n3"}, "n3 "},
 	} {
 		t.Run(signature, func(t *testing.T) {
-			for _, runtime := range []string{record.Virtual, "local"} {
+			for _, runtime := range []string{record.GoSim, "local"} {
 				store := c.store
 				_, r := store.run(t, runtime)
 				require.NotEqual(t, "valid", r.Verdict)
@@ -251,7 +251,7 @@ func TestTheProbeDemandsNothingThatNeverWorked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := &restrictedStore{refuses: refuses}
 			s.fake = newFake()
-			_, r := runWithAKill(t, s, s.Nodes(), record.Virtual, 6)
+			_, r := runWithAKill(t, s, s.Nodes(), record.GoSim, 6)
 			for _, v := range r.Checks.Parts {
 				// While the old leader passes requests on, n3 is the only follower that does not serve.
 				isIdle := v.Property == "service of each node" && name == "an old leader passes requests on"
@@ -269,7 +269,7 @@ func TestTheGapsOfAStoreThatHardlyServesProveNothing(t *testing.T) {
 	}}
 	s.fake = newFake()
 
-	_, r := runWithAKill(t, s, s.Nodes(), record.Virtual, 6)
+	_, r := runWithAKill(t, s, s.Nodes(), record.GoSim, 6)
 	require.Equal(t, "unknown", r.Verdict, r.Reason)
 	require.True(t, hasPart(r, checker.Unknown, checker.InsufficientCoverage), r.Reason)
 }
@@ -278,7 +278,7 @@ func TestAStoreHasItsTimeToRecoverEachKey(t *testing.T) {
 	s := damagedStore{fails: func(since time.Duration, _ history.NodeID, in history.Input) bool {
 		return in.Key == "k2" && since < 15*time.Second
 	}}
-	_, r := s.run(t, record.Virtual)
+	_, r := s.run(t, record.GoSim)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 }
 
@@ -290,7 +290,7 @@ func TestTheGapsOfAStoreThatServesInBurstsProveNothing(t *testing.T) {
 	s.fake = newFake()
 	s.tired = 8 * time.Second
 
-	_, r := runWithAKill(t, &s, s.Nodes(), record.Virtual, 3)
+	_, r := runWithAKill(t, &s, s.Nodes(), record.GoSim, 3)
 	require.Equal(t, "unknown", r.Verdict, r.Reason)
 	require.Contains(t, r.Reason, "failing and serving by turns")
 }
@@ -304,7 +304,7 @@ func TestAGapSaysWhenTheProbeLastReadItsKey(t *testing.T) {
 		return isDamaged && in.Key == "k2" && in.ReadOnly()
 	}}
 
-	_, r := s.run(t, record.Virtual)
+	_, r := s.run(t, record.GoSim)
 	require.Equal(t, "invalid", r.Verdict, r.Reason)
 	require.Contains(t, r.Reason, "on k2")
 	require.Contains(t, r.Reason, "The last one succeeded at 13.")
@@ -315,7 +315,7 @@ const shortKeyOps, shortKeys = 6, 40
 
 func TestTheProbeReadsAndSwapsEveryShortLivedKey(t *testing.T) {
 	s := damagedStore{fake: newFake()}
-	dir, r := runWithKeysOf(t, &s, s.Nodes(), record.Virtual, 3, shortKeyOps)
+	dir, r := runWithKeysOf(t, &s, s.Nodes(), record.GoSim, 3, shortKeyOps)
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 
 	probe, err := history.ReadFile(dir.Files().Probe())
@@ -346,7 +346,7 @@ func TestTheProbeWritesEveryShortLivedKey(t *testing.T) {
 		return !in.ReadOnly() && in.Key == broken
 	}}
 
-	_, r := runWithKeysOf(t, &s, s.Nodes(), record.Virtual, 3, shortKeyOps)
+	_, r := runWithKeysOf(t, &s, s.Nodes(), record.GoSim, 3, shortKeyOps)
 	require.NotEqual(t, "valid", r.Verdict)
 	require.Contains(t, r.Reason, broken)
 }
@@ -358,7 +358,7 @@ func TestTheProbeRepeatsAFailedUpdateOfAnyShortLivedKey(t *testing.T) {
 		return !in.ReadOnly() && (since < 700*time.Millisecond || in.Key == broken)
 	}}
 
-	_, r := runWithKeysOf(t, &s, s.Nodes(), record.Virtual, 3, shortKeyOps)
+	_, r := runWithKeysOf(t, &s, s.Nodes(), record.GoSim, 3, shortKeyOps)
 	require.NotEqual(t, "valid", r.Verdict)
 	require.Contains(t, r.Reason, broken)
 }
@@ -409,7 +409,7 @@ func judgeAsOfAnEarlierRelease(t *testing.T, dir Dir, edit func(*record.Record))
 }
 
 func TestAGapOfAnEarlierReleaseAccusesOnlyIfItIsAboutAllNodes(t *testing.T) {
-	dir, _ := (&damagedStore{}).run(t, record.Virtual)
+	dir, _ := (&damagedStore{}).run(t, record.GoSim)
 	for _, nodes := range [][]history.NodeID{nil, {"n2"}, {"n1", "n2", "n3"}} {
 		r := judgeAsOfAnEarlierRelease(t, dir, func(test *record.Record) {
 			test.Recovery.Gaps = []recovery.Gap{{Kind: recovery.NoEffect, Function: "read", Nodes: nodes, Failures: 60}}

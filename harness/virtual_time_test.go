@@ -68,18 +68,18 @@ func (s *batchingStore) runOn(t *testing.T, runtime, profile string, schedule ..
 }
 
 func TestTheLastEntriesExposeAFollowerThatTakesNone(t *testing.T) {
-	_, r := (&batchingStore{fake: newFake(), lag: 2}).runOn(t, record.Virtual, "")
+	_, r := (&batchingStore{fake: newFake(), lag: 2}).runOn(t, record.GoSim, "")
 	require.Equal(t, replicas.Stuck, r.Checks.Kind, r.Reason)
 
 	for _, lag := range []uint64{0, 1} { // a correct follower may hear of a commit only with the next entry
-		_, r = (&batchingStore{fake: newFake(), lag: lag}).runOn(t, record.Virtual, "")
+		_, r = (&batchingStore{fake: newFake(), lag: lag}).runOn(t, record.GoSim, "")
 		require.Equal(t, "valid", r.Verdict, r.Reason)
 	}
 }
 
 func TestARunEndsAsSoonAsTheReplicasAgree(t *testing.T) {
 	s := &batchingStore{fake: newFake()}
-	dir, r := s.runOn(t, record.Virtual, "")
+	dir, r := s.runOn(t, record.GoSim, "")
 	require.Equal(t, "valid", r.Verdict, r.Reason)
 	h, err := history.ReadFile(dir.History())
 	require.NoError(t, err)
@@ -92,7 +92,7 @@ func TestABurstRaisesTheRateOnlyOnVirtualTime(t *testing.T) {
 	burst := killLeader(time.Second, time.Second)
 	burst.Load = nemesis.Burst
 	_, real := (&batchingStore{fake: newFake()}).runOn(t, "local", "", burst)
-	_, virtual := (&batchingStore{fake: newFake()}).runOn(t, record.Virtual, "", burst)
+	_, virtual := (&batchingStore{fake: newFake()}).runOn(t, record.GoSim, "", burst)
 	require.Equal(t, "valid", virtual.Verdict, virtual.Reason)
 	require.InDelta(t, 200, real.Counts.Total(), 40)
 	require.InDelta(t, 600, virtual.Counts.Total(), 60)
@@ -123,13 +123,13 @@ func TestPollsThinOutOnVirtualTimeAndAreNoStall(t *testing.T) {
 		require.NoError(t, err)
 		return len(observations)
 	}
-	require.Less(t, 3*polls(record.Virtual), polls("local"))
+	require.Less(t, 3*polls(record.GoSim), polls("local"))
 }
 
 func TestAMixedRunNeedsOnlyOneOfItsFaults(t *testing.T) {
 	kill := killLeader(time.Second, time.Second)
 	verdict := func(profile string, steps ...nemesis.Step) string {
-		_, r := (&batchingStore{fake: newFake(), missedKinds: []string{"pause"}}).runOn(t, record.Virtual, profile, steps...)
+		_, r := (&batchingStore{fake: newFake(), missedKinds: []string{"pause"}}).runOn(t, record.GoSim, profile, steps...)
 		return r.Verdict
 	}
 	require.Equal(t, "valid", verdict(scenes.MixedProfile, kill))

@@ -6,8 +6,8 @@ import "time"
 // events, which share its ID: the injection begins, the fault is confirmed to be in force, and the healing
 // begins.
 
-// addFaultEvent applies a nemesis event to History.Faults. A successful injection opens a Span, and a
-// successful healing closes that Span.
+// addFaultEvent applies a nemesis event to History.Faults. A successful injection opens a FaultInterval, and a
+// successful healing closes that FaultInterval.
 //
 // Healing a fault that is not in force is not an error, because the harness heals every fault once more at
 // the end of a run.
@@ -63,7 +63,7 @@ func (a *Assembler) addMonitorEvent(e *Event, position int) error {
 }
 
 // closeOpenFaults makes each fault that was never healed last until the end of the history. It sets the fault's
-// Span.End to the highest timestamp of any operation, leader change or fault.
+// FaultInterval.End to the highest timestamp of any operation, leader change or fault.
 //
 // Operations that were streamed to Options.Each are missing from h.Ops, so the caller must pass their highest
 // timestamp as latestStreamed.

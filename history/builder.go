@@ -92,7 +92,7 @@ func (b *Builder) Leader(n NodeID, term uint64, now time.Duration) {
 
 // History returns the collected history. The Builder must not be used afterwards.
 //
-// A fault that was never healed gets "now" as its end time (Span.End). That time is used only for display.
+// A fault that was never healed gets "now" as its end time (FaultInterval.End). That time is used only for display.
 func (b *Builder) History(now time.Duration) History {
 	b.history.sortFaults()
 	for i := range b.history.Faults {

@@ -58,7 +58,7 @@ func (h History) EndOf(i int) int {
 	return op.Complete
 }
 
-// CutOffForGood is the Span.Kind of a fault that isolates one node during the last phase of a simulated run.
+// CutOffForGood is the FaultInterval.Kind of a fault that isolates one node during the last phase of a simulated run.
 // All other faults are healed. The run then tests that no acknowledged write was stored only on the isolated
 // node.
 const CutOffForGood = "cut-off"
@@ -87,7 +87,7 @@ type FaultInterval struct {
 	StaysDown bool
 }
 
-// aim holds the Targets and Links of a Span.
+// aim holds the Targets and Links of a FaultInterval.
 type aim struct{ targets, links Value }
 
 func newAim(targets []NodeID, links [][2]NodeID) aim {
@@ -158,9 +158,9 @@ func (h History) During(from, to int) []FaultInterval {
 // and "inject" when it is confirmed.
 //
 // s must come from the "inject" event, and injecting from the "begin" event. If there was no "begin" event,
-// pass the zero Span to get s back unchanged.
+// pass the zero FaultInterval to get s back unchanged.
 func (s FaultInterval) extendBackTo(injecting FaultInterval) FaultInterval {
-	hasBeginEvent := injecting.To == Never // in the zero Span, To is 0
+	hasBeginEvent := injecting.To == Never // in the zero FaultInterval, To is 0
 	if hasBeginEvent {
 		s.Seen, s.SeenAt = s.From, s.Start
 		s.From, s.Start = injecting.From, injecting.Start
@@ -168,7 +168,7 @@ func (s FaultInterval) extendBackTo(injecting FaultInterval) FaultInterval {
 	return s
 }
 
-// sortFaults sorts the faults by the position at which their injection began (Span.From). Faults are appended
+// sortFaults sorts the faults by the position at which their injection began (FaultInterval.From). Faults are appended
 // in the order in which they are confirmed, and that order may be different.
 func (h *History) sortFaults() {
 	slices.SortStableFunc(h.Faults, func(a, b FaultInterval) int { return cmp.Compare(a.From, b.From) })

@@ -91,7 +91,7 @@ func (o Outcome) String() string {
 }
 
 // Never stands for the position of an event that did not happen. Op.Complete is Never if the outcome is unknown, and
-// Span.To is Never if the fault was not healed.
+// FaultInterval.To is Never if the fault was not healed.
 const Never = math.MaxInt
 
 // Op is one operation of a client from its invocation to its completion.

@@ -110,7 +110,7 @@ func TestNoteOnARunIsInEveryRendering(t *testing.T) {
 	dir := harness.Dir(filepath.Join("store", "latest"))
 	test, err := dir.ReadTest()
 	require.NoError(t, err)
-	test.Promise = "It promises linearizability."
+	test.PromiseText = "It promises linearizability."
 	require.NoError(t, rundir.WriteJSON(filepath.Join(string(dir), "test.json"), test))
 	history, err := os.ReadFile(dir.History())
 	require.NoError(t, err)

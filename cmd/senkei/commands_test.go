@@ -88,7 +88,7 @@ func TestFailedRunIsRecordedInItsResults(t *testing.T) {
 func TestTheStoredNameOfASimulationIsNoRuntime(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, command := range []string{"run", "hunt", "replay 1", "system check etcd", "faults try", "matrix"} {
-		code, _, stderr := senkei(append(strings.Fields(command), "--runtime", record.Virtual)...)
+		code, _, stderr := senkei(append(strings.Fields(command), "--runtime", record.GoSim)...)
 		require.Equal(t, cli.ExitUsage, code, command)
 		require.Contains(t, stderr, "choose one of auto, docker, local, sim", command)
 	}

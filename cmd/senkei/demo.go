@@ -49,7 +49,7 @@ func setDemoDefaults(flags *pflag.FlagSet) error {
 		"clients":    "20",
 		"op-timeout": "500ms",
 	}
-	if flags.Lookup("runtime").Value.String() == record.Simulated {
+	if flags.Lookup("runtime").Value.String() == record.MachineSim {
 		delete(defaults, "fail-fast") // a simulation cannot stop early
 		delete(defaults, "discard")
 	}

@@ -55,8 +55,8 @@ func tryFaultsCommand() *cobra.Command {
 // run tries each fault on each runtime, and prints a row for each attempt. It returns an error if any attempt
 // fails.
 func (f *tryFlags) run(cmd *cobra.Command) error {
-	if slices.Contains(f.runtimes, record.Virtual) {
-		return usage.Errorf("--runtime %q: choose one of %s", record.Virtual, runtimes.Choices())
+	if slices.Contains(f.runtimes, record.GoSim) {
+		return usage.Errorf("--runtime %q: choose one of %s", record.GoSim, runtimes.Choices())
 	}
 
 	ctx := cmd.Context()

@@ -7,7 +7,7 @@
 // The packages in cmd/senkei/internal hold the rest:
 //
 //   - cli: exit codes, shared flags and signals
-//   - terminal and verdict: printing
+//   - terminal and verdicttext: printing
 //   - help: help, completion and suggestions
 //   - simcmd, huntcmd, replaycmd, campaigncmd, coursecmd and maelstromcmd: the commands beyond the core
 //

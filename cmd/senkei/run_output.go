@@ -42,11 +42,11 @@ func printRunHeader(out io.Writer, t harness.Test, why string, dir harness.Dir, 
 	if t.Bug != "" {
 		fmt.Fprintf(out, "The nodes have the bug %s\n", t.Bug)
 	}
-	if t.Promise != "" && verbose {
-		fmt.Fprintln(out, t.Promise)
+	if t.PromiseText != "" && verbose {
+		fmt.Fprintln(out, t.PromiseText)
 	}
-	if t.Judged != "" {
-		fmt.Fprintln(out, t.Judged)
+	if t.LevelSummary != "" {
+		fmt.Fprintln(out, t.LevelSummary)
 	}
 	fmt.Fprintf(out, "Recording to %s\n", dir)
 	free := output.FreeSpace(string(dir))

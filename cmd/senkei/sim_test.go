@@ -77,7 +77,7 @@ func TestReplayWritesARunWithADiagram(t *testing.T) {
 func TestRunOnSimulatedNodesIsDeterministic(t *testing.T) {
 	store := t.TempDir()
 	run := func() string {
-		code, stdout, stderr := senkei("run", "--runtime", record.Simulated, "--time", "20s", "--seed", "7", "--results", store,
+		code, stdout, stderr := senkei("run", "--runtime", record.MachineSim, "--time", "20s", "--seed", "7", "--results", store,
 			"--nemesis", "kill,power,partition,member")
 		require.Zero(t, code, stdout+stderr)
 		h, err := os.ReadFile(filepath.Join(store, "latest", "history.jsonl"))

@@ -99,7 +99,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 		cli.PrintServices(out, sys)
 	}
 	var found systems.ValidationFindings
-	if rt.Name == record.Virtual {
+	if rt.Name == record.GoSim {
 		cli.PrintBuilding(cmd.ErrOrStderr(), sys)
 		found, err = setupcheck.CheckSimulatedDescription(ctx, sys, name, o.Set, out, cli.IsVerbose(cmd), starting)
 	} else {
@@ -107,7 +107,7 @@ func checkSystem(cmd *cobra.Command, o runsetup.Options, name string) error {
 	}
 
 	// A description may pass on real nodes and fail in a simulation, or the other way round, as with fixed ports.
-	suggestsSimulation := rt.Name != record.Virtual && len(o.Binaries) == 0 && runtimes.CanSimulate(ctx, sys)
+	suggestsSimulation := rt.Name != record.GoSim && len(o.Binaries) == 0 && runtimes.CanSimulate(ctx, sys)
 	simulatedCheck := simulatedCheckCommand(name, o.Set)
 	if err != nil {
 		if suggestsSimulation && isBuilt && ctx.Err() == nil && !live.HasAdvice(err) {
@@ -133,7 +133,7 @@ func simulatedCheckCommand(name string, set []string) cmdline.Command {
 	for _, variable := range set {
 		command = command.Flag("set", variable)
 	}
-	return command.Flag("runtime", cmdline.RuntimeName(record.Virtual))
+	return command.Flag("runtime", cmdline.RuntimeName(record.GoSim))
 }
 
 // printFindings sums up the problems of the description with the given name.

@@ -70,7 +70,7 @@ func requireDetailsInReport(t *testing.T, dir harness.Dir) {
 	require.NoError(t, err)
 	test, err := dir.ReadTest()
 	require.NoError(t, err)
-	details := slices.Concat(r.Notes, r.Checks.Because(), []string{test.Promise})
+	details := slices.Concat(r.Notes, r.Checks.Because(), []string{test.PromiseText})
 	if a := checker.AvailabilityOf(r.Checks); a != nil {
 		details = append(details, a.Sentences...)
 	}

@@ -1,4 +1,4 @@
-// Command maintest is "make test-linearizable", written with Senkei's public packages. It needs Docker, and the
+// Command maintest is "make test-linearizable", written with Senkei's own packages. It needs Docker, and the
 // executables that "make build" makes on Linux:
 //
 //	make build && go run ./examples/maintest

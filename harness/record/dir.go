@@ -83,7 +83,7 @@ func (d Dir) ReadResult() (Result, error) {
 // WriteTest replaces test.json.
 func (d Dir) WriteTest(t Record) error { return rundir.WriteJSON(d.Files().Test(), t) }
 
-// Simulation returns the path of the file from which a run on the runtime [Virtual] can be replayed.
+// Simulation returns the path of the file from which a run on the runtime [GoSim] can be replayed.
 func (d Dir) Simulation() string { return d.Files().Simulation() }
 
 // MergedLog returns the path of the file that holds the logs of all nodes of such a run, in the order of virtual time.

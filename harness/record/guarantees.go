@@ -17,7 +17,7 @@ import (
 // Guarantees returns what the store promises about consistency, crashes and stale reads. The run is checked
 // against this promise.
 func (t Record) Guarantees() promise.Promise {
-	return promise.Promise{Model: t.Promised, Crash: t.Crash, StaleReads: t.StaleReads, Crashed: t.Crashed}
+	return promise.Promise{Model: t.PromisedModel, Crash: t.Crash, StaleReads: t.StaleReads, Crashed: t.Crashed}
 }
 
 // PromiseFor returns the store's guarantees in a run whose workload has the property p. Even if the store promises more,
@@ -43,7 +43,7 @@ func (t Record) IsolationLevel() isolation.Level {
 	switch {
 	case t.Level != "":
 		return t.Level
-	case t.Promised == consistency.Sequential:
+	case t.PromisedModel == consistency.Sequential:
 		return isolation.SessionSerializable
 	case t.Guarantees().MayReadStale():
 		return isolation.Serializable
@@ -64,7 +64,7 @@ func (t Record) AdaptWorkload(w workloads.Workload) workloads.Workload {
 			Property: w.Property, MayRollBack: t.Crash == KeepsAcknowledged, MayLag: t.Guarantees().MayLag(), Crashes: t.CrashFinder(),
 		}
 		if t.IsolationLevel() == "" && t.Guarantees().IsWeak() {
-			p.Weak = t.Promised
+			p.Weak = t.PromisedModel
 		}
 		w.Property = p
 	}
@@ -73,7 +73,7 @@ func (t Record) AdaptWorkload(w workloads.Workload) workloads.Workload {
 
 // NewComparison returns an empty comparison of the test's replicas.
 func (t Record) NewComparison() *replicas.Comparison {
-	mayLoseWrites := t.Guarantees().IsWeak() || t.Promised == "none" || t.Crash == KeepsNothing
+	mayLoseWrites := t.Guarantees().IsWeak() || t.PromisedModel == "none" || t.Crash == KeepsNothing
 	return &replicas.Comparison{
 		Nodes: t.SurvivingClientNodes(), Within: t.RecoveryTime(),
 		MayRollBack: mayLoseWrites || t.Crash == KeepsAcknowledged || t.ReplicasAtRest,

@@ -42,7 +42,7 @@ func (s StoredTest) Migrate() Record {
 // migrateTexts fills the fields whose facts were stored only within a text.
 func (t *Record) migrateTexts() {
 	// Only a description gave a run its promise.
-	t.Described = t.Described || t.Promise != ""
+	t.Described = t.Described || t.PromiseText != ""
 
 	// The text reads "leader completeness (I3): n2 lacks entry 7 (at 2s)".
 	if t.BrokenRule == "" {

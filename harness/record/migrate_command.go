@@ -50,10 +50,10 @@ func migrateCommand(text string) string {
 // state machines.
 func migrateRuntime(subcommand string, args []string) []string {
 	runtime, _, end := findFlag(args, "--runtime")
-	if runtime != Virtual {
+	if runtime != GoSim {
 		return args
 	}
-	args[end-1] = strings.TrimSuffix(args[end-1], Virtual) + Simulated
+	args[end-1] = strings.TrimSuffix(args[end-1], GoSim) + MachineSim
 
 	system, _, _ := findFlag(args, "--system")
 	if system == "" && !strings.HasPrefix(args[0], "-") {

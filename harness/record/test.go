@@ -21,14 +21,14 @@ import (
 type Test struct {
 	Name   string `json:"name"`
 	System string `json:"system"`
-	// The system's own statement of its guarantees, as free text for people to read. It may be empty.
-	Promise string `json:"promise,omitempty"`
+	// PromiseText is the system's own statement of its guarantees, for people to read. It may be empty.
+	PromiseText string `json:"promise,omitempty"`
 	// Described is set if the system has a YAML description.
 	Described bool `json:"described,omitempty"`
-	// The consistency model that the system promises, as named in package consistency. The run is checked
+	// PromisedModel is the consistency model that the system promises, as named in package consistency. The run is checked
 	// against that model. If the field is empty or "none", the run is checked against the workload's own
 	// property, such as linearizability.
-	Promised string `json:"promised,omitempty"`
+	PromisedModel string `json:"promised,omitempty"`
 	// Crash says how much data the store is allowed to lose in a crash:
 	//
 	//   - KeepsAcknowledged: a write that was never acknowledged may be lost, even after a client has read
@@ -92,10 +92,10 @@ type Test struct {
 	// The isolation level that transactions request from the system. It is empty if the system offers no
 	// choice.
 	Isolation string `json:"isolation,omitempty"`
-	// A summary of the requested, promised and checked isolation levels, for display.
-	Judged    string   `json:"judged,omitempty"`
-	Time      Duration `json:"time"` // length of the main phase, in which clients run under faults
-	OpTimeout Duration `json:"op_timeout"`
+	// LevelSummary names the requested, promised and checked isolation levels, for display.
+	LevelSummary string   `json:"judged,omitempty"`
+	Time         Duration `json:"time"` // length of the main phase, in which clients run under faults
+	OpTimeout    Duration `json:"op_timeout"`
 	// The timing of faults. Hold is the mean duration of a randomly generated fault, and Interval is the
 	// mean time between such faults. Recover is how long the store may take to recover after the last fault
 	// is healed. For each, 0 selects a default that suits most stores.

@@ -7,12 +7,12 @@ import (
 	"senkei/checker/promise"
 )
 
-// Simulated is the Test.Runtime of runs on virtual time whose nodes are state machines.
-const Simulated = "sim"
+// MachineSim is the Test.Runtime of runs on virtual time whose nodes are state machines.
+const MachineSim = "sim"
 
-// Virtual is the Test.Runtime of runs in which unchanged Go programs run on virtual time. Unlike a [Simulated] run, such
+// GoSim is the Test.Runtime of runs in which unchanged Go programs run on virtual time. Unlike a [MachineSim] run, such
 // a run has the phases and the checks of a run on real nodes.
-const Virtual = "virtual"
+const GoSim = "virtual"
 
 // Maelstrom is the Test.Runtime of runs whose nodes speak Maelstrom's protocol. Such runs have their own set of
 // workloads.

@@ -53,7 +53,8 @@ func (r *run) runPhases(ctx context.Context, p Parts) error {
 			return err
 		}
 	} else {
-		r.outcome.Time, calmSince = record.Duration(r.cluster.Now()), time.Nanosecond
+		r.outcome.Time = record.Duration(r.cluster.Now())
+		calmSince = time.Nanosecond // the start of the run, because 0 stands for the healing
 	}
 	if serves || r.test.HasOnlyProgram() { // a store that failed its clients may really lack a leader
 		r.noteUnseenLeader(p.Schedule)

@@ -43,7 +43,7 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 			}
 			return r.Checks, page
 		}
-		eventual := record.Record{Test: record.Test{Promised: consistency.Eventual}}
+		eventual := record.Record{Test: record.Test{PromisedModel: consistency.Eventual}}
 		v, _ := judge(record.Record{}, history.OK, c.fresh)
 		require.Equal(t, checker.Invalid, v.Status, "%s: the stale read is not linearizable", c.workload)
 
@@ -56,7 +56,7 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 		requireInReport(t, page, v)
 		require.NotContains(t, page, "A valid order")
 
-		v, _ = judge(record.Record{Test: record.Test{Promised: consistency.Eventual, Recover: record.Duration(time.Hour)}}, history.OK, c.stale)
+		v, _ = judge(record.Record{Test: record.Test{PromisedModel: consistency.Eventual, Recover: record.Duration(time.Hour)}}, history.OK, c.stale)
 		require.Equal(t, checker.Unknown, v.Status, "%s: the store has more time", c.workload)
 
 		unhealed := eventual
@@ -67,7 +67,7 @@ func TestEventualPromiseCoversSetsCountersAndLogs(t *testing.T) {
 		if c.workload != "counter" { // a counter's read does not show which adds it counts
 			v, _ = judge(eventual, history.Unknown, c.stale)
 			require.Equal(t, checker.Invalid, v.Status, v.Reason)
-			v, _ = judge(record.Record{Test: record.Test{Promised: consistency.Eventual, Crash: record.KeepsAcknowledged}}, history.Unknown, c.stale)
+			v, _ = judge(record.Record{Test: record.Test{PromisedModel: consistency.Eventual, Crash: record.KeepsAcknowledged}}, history.Unknown, c.stale)
 			require.Equal(t, checker.Unknown, v.Status, v.Reason)
 		}
 	}

@@ -49,7 +49,7 @@ func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *paral
 	run := facts.Run{
 		Verdict: r.Checks, Faults: h.Faults, Plays: t.Plays, PowerCuts: cuts,
 		Polls: answeredPolls(polls), KeyPrefix: t.KeyPrefix,
-		PromisesNothing: t.Promised == "none",
+		PromisesNothing: t.PromisedModel == "none",
 		IsCrash:         func(kind string) bool { return record.IsCrash(kind, t.Defined) },
 	}
 	run.NeedsBrokenOrder = r.Signature.Fault == signature.UnorderedPowerCut

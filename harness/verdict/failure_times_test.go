@@ -23,7 +23,7 @@ func TestASlowStartOrEndDoesNotHideThatTheClientsStoppedEarly(t *testing.T) {
 	}
 	for name, change := range map[string]func(*record.Record){
 		"a violation":  func(t *record.Record) { t.FailFast = true },
-		"an interrupt": func(t *record.Record) { t.Interrupted, t.Runtime = true, record.Virtual },
+		"an interrupt": func(t *record.Record) { t.Interrupted, t.Runtime = true, record.GoSim },
 		"an error":     func(t *record.Record) { t.Ended = time.Unix(107, 0) },
 	} {
 		stopped := whole

@@ -60,7 +60,7 @@ func Judge(ctx context.Context, dir record.Dir, w workloads.Workload, o Options)
 
 	// Choose the checks that apply to this run.
 	t.Outages = outagesOf(t)
-	j := newRunJudge(dir, t, w, o)
+	j := newRunChecker(dir, t, w, o)
 	j.properties, err = propertiesOf(newRecorded(dir, t, j.workload), o.Properties)
 	if err != nil {
 		return record.Result{}, err
@@ -117,7 +117,7 @@ type runChecker struct {
 	result       record.Result       // begun by check, and completed by write
 }
 
-func newRunJudge(dir record.Dir, t record.Record, w workloads.Workload, o Options) *runChecker {
+func newRunChecker(dir record.Dir, t record.Record, w workloads.Workload, o Options) *runChecker {
 	return &runChecker{
 		Options: o, dir: dir, test: t, workload: t.AdaptWorkload(w),
 		readProbe: sync.OnceValues(func() (history.History, error) { return history.ReadFile(dir.Files().Probe()) }),

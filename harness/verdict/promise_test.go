@@ -39,10 +39,10 @@ func objectOf(t *testing.T, r record.Result) checker.Verdict {
 
 func TestStaleReadsPromiseIsHonoured(t *testing.T) {
 	stale := staleReadScript(func(*script) {})
-	r, _ := checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable}}, stale)
+	r, _ := checkScript(t, record.Record{Test: record.Test{PromisedModel: consistency.Linearizable}}, stale)
 	require.Equal(t, checker.Invalid, objectOf(t, r).Status)
 
-	r, page := checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, stale)
+	r, page := checkScript(t, record.Record{Test: record.Test{PromisedModel: consistency.Linearizable, StaleReads: true}}, stale)
 	object := objectOf(t, r)
 	require.Equal(t, checker.Valid, object.Status, object.Reason)
 	golden.Says(t, object.Summary)
@@ -50,7 +50,7 @@ func TestStaleReadsPromiseIsHonoured(t *testing.T) {
 	require.Equal(t, checker.Invalid, r.Consistency.Of(consistency.MonotonicReads).Status, "what it did beyond its promise is told")
 	require.Contains(t, page, consistency.MonotonicReads)
 
-	r, _ = checkScript(t, record.Record{Test: record.Test{Promised: consistency.Linearizable, StaleReads: true}}, staleReadScript(func(s *script) {
+	r, _ = checkScript(t, record.Record{Test: record.Test{PromisedModel: consistency.Linearizable, StaleReads: true}}, staleReadScript(func(s *script) {
 		s.do(0, history.Input{F: history.CAS, Key: "x", Expect: "1", Value: "3"}, history.Output{Swapped: true}, history.OK)
 	}))
 	require.Equal(t, checker.Invalid, objectOf(t, r).Status, "a change that rests on what was overwritten is more than a stale read")
@@ -58,7 +58,7 @@ func TestStaleReadsPromiseIsHonoured(t *testing.T) {
 }
 
 func TestWriteIsLostOnlyIfNoReplicaHasIt(t *testing.T) {
-	for _, promise := range []record.Record{{Test: record.Test{StaleReads: true}}, {Test: record.Test{Promised: consistency.Eventual}}} {
+	for _, promise := range []record.Record{{Test: record.Test{StaleReads: true}}, {Test: record.Test{PromisedModel: consistency.Eventual}}} {
 		promise.Recover = record.Duration(3 * time.Second)
 		lost := func(others ...history.Value) checker.Verdict {
 			r, _ := checkScript(t, promise, func(s *script) {

@@ -47,7 +47,7 @@ func probedRun(t *testing.T, lastAnswer history.Value) (*runChecker, history.His
 	h, err := history.ReadFile(dir.History())
 	require.NoError(t, err)
 	test := record.Test{Runtime: "local", Nodes: []history.NodeID{"n1"}, Clients: 1}
-	return newRunJudge(dir, record.Record{Test: test}, workloads.Register(), Options{}), h
+	return newRunChecker(dir, record.Record{Test: test}, workloads.Register(), Options{}), h
 }
 
 func TestTheProbeIsCheckedAfterAHistoryOfAnyLength(t *testing.T) {

@@ -129,7 +129,7 @@ func buildReport(dir record.Dir, t record.Record, h *parallel.History, r record.
 	}
 	return report.Report{
 		Checkers: checkers, PorcupinePicture: picture,
-		Name: t.Name, System: t.System, Promise: t.Promise, Judged: t.Judged, Bug: t.Bug,
+		Name: t.Name, System: t.System, Promise: t.PromiseText, Judged: t.LevelSummary, Bug: t.Bug,
 		Runtime: t.Runtime, Workload: t.Workload, Nemesis: t.Nemesis, Nodes: t.Nodes, Clients: t.Clients,
 		Lasting: lastingKinds(t),
 		Seed:    t.Seed, Replay: t.Replay, Again: replayCommand(dir, t, r.Checks), Replayed: describeReplays(dir),

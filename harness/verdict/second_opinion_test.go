@@ -207,7 +207,7 @@ func TestPorcupineToleratesWhatTheStorePermits(t *testing.T) {
 	require.Equal(t, checker.Valid, r.Checks.Status, r.Reason)
 	require.Equal(t, "Porcupine and Senkei's checker agree on the only key", r.Porcupine.Summary)
 
-	r = checkRegisters(t, runOf(t, record.Record{Test: record.Test{Promised: "sequential"}}, checkertest.Draw(staleRead)),
+	r = checkRegisters(t, runOf(t, record.Record{Test: record.Test{PromisedModel: "sequential"}}, checkertest.Draw(staleRead)),
 		specs.Register.Property, verdict.Options{})
 	require.Equal(t, checker.Unknown, r.Checks.Status, r.Reason)
 	require.Contains(t, r.Reason, "which this run did not test", "no process reads its own write")

@@ -24,7 +24,7 @@ func (h *Hunt) listAttacks(t harness.Test) error {
 	}
 
 	h.isCrashStop = t.Crash == record.CrashStop
-	if h.IsSimulated() {
+	if h.IsGoSim() {
 		// The seeds choose the workloads and the sizes, so each scene is one attack.
 		h.attacks = orderedAttacks(supported[:1], h.Setup.NodeCount, false, nil)
 	} else {

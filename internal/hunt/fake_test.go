@@ -111,7 +111,7 @@ func newFakeHunt(t *testing.T, script func(*fakeRun)) *fakeHunt {
 // newSideBySideHunt returns a hunt of five minutes in a store whose runs may share the machine.
 func newSideBySideHunt(t *testing.T, script func(*fakeRun)) *fakeHunt {
 	f := &fakeHunt{script: script, results: map[harness.Dir]harness.Result{}}
-	f.Store, f.Command = t.TempDir(), cmdline.Senkei("run")
+	f.ResultsDir, f.Command = t.TempDir(), cmdline.Senkei("run")
 	f.Setup.System, f.Setup.Runtime, f.Setup.NodeCount = systems.Reference, "local", 3
 	f.Setup.Seed, f.Setup.Time = 1, harness.Duration(5*time.Minute)
 	return f
@@ -218,7 +218,7 @@ func (f *fakeHunt) begin(spec experiment.Spec) experimenttest.Outcome {
 	var ended *experiment.Run
 	edit := func(run *experiment.Run) {
 		ended = run
-		run.Dir = harness.Dir(filepath.Join(f.Store, fmt.Sprint("run-", f.dirs.Add(1))))
+		run.Dir = harness.Dir(filepath.Join(f.ResultsDir, fmt.Sprint("run-", f.dirs.Add(1))))
 		if spec.IsSimulated() {
 			run.Temporary = run.Dir
 		}

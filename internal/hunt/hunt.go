@@ -44,9 +44,9 @@ type Settings struct {
 	// NodesGiven is set if the user chose Setup.NodeCount. The hunt then tries no other size.
 	NodesGiven bool
 	// KeepGoing makes the hunt go on after a violation. It always does after one that is Known.
-	KeepGoing bool
-	Known     signature.Known
-	Store     string // the folder for the runs
+	KeepGoing  bool
+	Known      signature.Known
+	ResultsDir string // the folder for the runs
 	// Command is the "senkei run" command line that names the store. A run's replay command extends it.
 	Command cmdline.Command
 }
@@ -90,8 +90,8 @@ type Hunt struct {
 // New finds the store, and completes the settings. It returns a usage error if one is wrong.
 func New(ctx context.Context, s Settings) (*Hunt, error) {
 	setup := &s.Setup
-	if setup.Runtime == record.Simulated { // a hunt simulates whole programs, also those of the reference store
-		setup.Runtime = record.Virtual
+	if setup.Runtime == record.MachineSim { // a hunt simulates whole programs, also those of the reference store
+		setup.Runtime = record.GoSim
 	}
 	sys, err := setup.ResolveSystem(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 	}
 
 	budgetMin := liveBudgetMin
-	if setup.Runtime == record.Virtual {
+	if setup.Runtime == record.GoSim {
 		budgetMin = simulatedBudgetMin
 	}
 	budgetErr := usage.CheckRange("--budget", time.Duration(setup.Time), budgetMin, budgetMax)
@@ -116,7 +116,7 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 
 	h := &Hunt{Settings: s, System: sys, disk: setup.Disk, examples: map[uint64]example{}}
 	h.tally.Known = s.Known
-	if h.IsSimulated() { // it may need a container, which must be known before the hunt is announced
+	if h.IsGoSim() { // it may need a container, which must be known before the hunt is announced
 		if _, err := h.chooseRuntime(ctx); err != nil {
 			return nil, err
 		}
@@ -124,8 +124,8 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 	return h, nil
 }
 
-// IsSimulated reports whether the hunt runs on virtual time.
-func (h *Hunt) IsSimulated() bool { return h.Setup.Runtime == record.Virtual }
+// IsGoSim reports whether the hunt simulates Go programs, on virtual time.
+func (h *Hunt) IsGoSim() bool { return h.Setup.Runtime == record.GoSim }
 
 // Budget returns the time for the whole hunt.
 func (h *Hunt) Budget() time.Duration { return time.Duration(h.Setup.Time) }
@@ -152,7 +152,7 @@ func (h *Hunt) Run(ctx context.Context) (Outcome, error) {
 		return Outcome{}, err
 	}
 	h.offers = plan.Runtime.Offers(h.System)
-	h.canSimulate = !h.IsSimulated() && len(h.Setup.Binaries) == 0 && runtimes.CanSimulate(ctx, h.System)
+	h.canSimulate = !h.IsGoSim() && len(h.Setup.Binaries) == 0 && runtimes.CanSimulate(ctx, h.System)
 	if err := h.listAttacks(plan.Test); err != nil {
 		return Outcome{}, err
 	}
@@ -188,8 +188,8 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 
 // openRunner builds the store, and adds its versions to h.System.
 func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
-	options := experiment.Options{Store: h.Store, Version: h.Setup.Version, Check: h.Check, Progress: h.Progress}
-	if h.IsSimulated() {
+	options := experiment.Options{ResultsDir: h.ResultsDir, Version: h.Setup.Version, Check: h.Check, Progress: h.Progress}
+	if h.IsGoSim() {
 		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{
 			Options: options, ReviewsKeptRuns: true, ChecksInterruptedRuns: true,
 		})
@@ -214,7 +214,7 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 func (h *Hunt) play(ctx context.Context, runner experiment.Runner) error {
 	h.loop.Runner = runner
 	h.startBudget()
-	if h.IsSimulated() {
+	if h.IsGoSim() {
 		return h.playSeeds(ctx)
 	}
 	return newLiveHunt(h).playRuns(ctx)
@@ -236,7 +236,7 @@ func (h *Hunt) end(ctx context.Context, err error) (Outcome, error) {
 
 	o := h.conclude()
 	if o.Run != "" {
-		if err := o.Run.MarkLatest(h.Store); err != nil { // another run may have begun since
+		if err := o.Run.MarkLatest(h.ResultsDir); err != nil { // another run may have begun since
 			h.Progress(err.Error())
 		}
 	}

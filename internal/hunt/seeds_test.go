@@ -22,7 +22,7 @@ import (
 func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 	sys, err := systems.Find(systems.Reference)
 	require.NoError(t, err)
-	if rt, _, err := runtimes.Choose(t.Context(), sys, record.Virtual); err != nil || rt.CheckAvailable(t.Context()) != nil {
+	if rt, _, err := runtimes.Choose(t.Context(), sys, record.GoSim); err != nil || rt.CheckAvailable(t.Context()) != nil {
 		t.Skip("this machine cannot simulate Go programs")
 	}
 
@@ -31,7 +31,7 @@ func newSimulatedHunt(t *testing.T, runs int, script func(*fakeRun)) *fakeHunt {
 		r.result.Counts.OK = 100
 		script(r)
 	})
-	f.Setup.Runtime = record.Simulated
+	f.Setup.Runtime = record.MachineSim
 	f.Setup.Time = harness.Duration(time.Duration(max(1, runs/runtime.NumCPU())) * time.Second)
 	f.Setup.ValueBytes = 8 // so that no seed probes long values
 	return f

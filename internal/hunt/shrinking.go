@@ -38,7 +38,7 @@ func (h *Hunt) planShrinking(o Outcome) *Shrinking {
 
 	left := h.TimeLeft()
 	needed, limit := shrink.LiveTime(o.runTime, faults), min(left, liveShrinkTimeMax)
-	if h.IsSimulated() {
+	if h.IsGoSim() {
 		needed, limit = shrink.SimulatedTime(o.runTime, faults, runtime.NumCPU()), left
 	}
 	needed += shrinkSetupTime

@@ -18,7 +18,7 @@ import (
 func OpenPlan(
 	r *recording.Recording, failed simulation.Failure, w workloads.Workload, nodes simulation.Options, o Options,
 ) *Session {
-	spec := experiment.Spec{Test: harness.Test{Runtime: record.Simulated, Seed: failed.Plan.Seed}}
+	spec := experiment.Spec{Test: harness.Test{Runtime: record.MachineSim, Seed: failed.Plan.Seed}}
 	spec.Faults = nemesis.Schedule(failed.Plan.Faults)
 
 	s := &Session{

@@ -49,7 +49,7 @@ func recordRun(ctx context.Context, t require.TestingT, store string, args []str
 func requireExactReplay(ctx context.Context, t require.TestingT, store string, dir harness.Dir) harness.Dir {
 	r, err := recording.Open(string(dir), runsetup.Options{})
 	require.NoError(t, err)
-	s, err := Open(ctx, r, Options{Options: experiment.Options{Store: store, Check: notJudged, Progress: func(string) {}}})
+	s, err := Open(ctx, r, Options{Options: experiment.Options{ResultsDir: store, Check: notJudged, Progress: func(string) {}}})
 	require.NoError(t, err)
 	defer s.Close()
 

@@ -92,7 +92,7 @@ func (s *Session) Close() error { return s.Loop.Runner.Close() }
 
 func (s *Session) openSimulated(ctx context.Context) (err error) {
 	r := s.Recording
-	isInProcess := r.Test.Runtime == record.Simulated
+	isInProcess := r.Test.Runtime == record.MachineSim
 	if isInProcess && !binaries.ActivateBug(r.Test.Bug) {
 		return runcommand.ErrBugNotBuilt
 	}

@@ -39,7 +39,7 @@ func (s *Session) Shrink(ctx context.Context, budget time.Duration, runsMax int)
 		o.Progress(fmt.Sprintf("Shrinking %v, for at most %v; Ctrl-C ends that.", s.Recorded.Spec.Recorded(), budget.Round(time.Second)))
 		result, err := shrink.Live(ctx, s.Loop, s.Recorded, s.violation, s.overhead(), o)
 		if result.Best != nil {
-			_ = result.Best.Dir.MarkLatest(s.options.Store) // the user is also shown the run's own path
+			_ = result.Best.Dir.MarkLatest(s.options.ResultsDir) // the user is also shown the run's own path
 		}
 		return result, err
 	}

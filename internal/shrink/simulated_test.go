@@ -92,7 +92,7 @@ func withPauses() experiment.Spec {
 	for _, i := range []int{10, 11} {
 		faults[i].Fault = nemesis.Pause{Targets: nemesis.Targets{Spec: nemesis.Leader}}
 	}
-	return experiment.Spec{Test: harness.Test{Runtime: record.Virtual, Seed: 3, Time: harness.Duration(time.Hour)}, Faults: faults}
+	return experiment.Spec{Test: harness.Test{Runtime: record.GoSim, Seed: 3, Time: harness.Duration(time.Hour)}, Faults: faults}
 }
 
 func countPauses(spec experiment.Spec) (pauses int) {

@@ -30,7 +30,7 @@ func playProfile(t *testing.T, profile string, nodes int, length, electionTimeou
 
 func newSceneTest(profile string, nodes int, length time.Duration) harness.Test {
 	test := harness.Test{
-		Name: "scenes", System: "node", Direct: true, Runtime: record.Virtual, Workload: "register", Profile: profile,
+		Name: "scenes", System: "node", Direct: true, Runtime: record.GoSim, Workload: "register", Profile: profile,
 		Clients: 2 * nodes, Keys: 2, OpsPerKey: 400, Time: harness.Duration(length), OpTimeout: harness.Duration(2 * time.Second),
 		Seed: 1,
 	}

@@ -59,7 +59,7 @@ func (c Config) Save(ctx context.Context, name string, p simulation.Plan, w work
 	failure.Blind = c.Blind
 	failure.Rules = c.Options.Rules
 	failure.Node = c.NodeCommand
-	dir, err := makeFailureDir(failure, filepath.Join(c.Store, "sim", name))
+	dir, err := makeFailureDir(failure, filepath.Join(c.ResultsDir, "sim", name))
 	if err != nil {
 		return dir, err
 	}

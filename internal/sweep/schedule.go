@@ -54,7 +54,7 @@ func (c Config) applySchedule(p *simulation.Plan) (notes []string, _ error) {
 		offers[capability] = errors.New("that needs a Go store, as in `senkei sim node`")
 	}
 
-	t := harness.Test{Runtime: record.Simulated, Seed: p.Seed, Nodes: p.Nodes, Time: harness.Duration(p.Safety)}
+	t := harness.Test{Runtime: record.MachineSim, Seed: p.Seed, Nodes: p.Nodes, Time: harness.Duration(p.Safety)}
 	faults, notes, err := c.Schedule.Parse(&t, nemesis.Kinds(), offers, true)
 	if err != nil {
 		return nil, fmt.Errorf("%w\nSeed %d of the profile %s has %s", err, p.Seed, p.Profile, textfmt.Count(len(p.Nodes), "node"))

@@ -32,7 +32,7 @@ type Config struct {
 	NodeCount   int    // how many of the user's nodes there are; 0 leaves it to the profile
 	// SystemArgs holds the flags that shape the runs of a System, beyond those of the Simulation.
 	SystemArgs  []string
-	Store       string // directory for failed runs
+	ResultsDir  string // directory for failed runs
 	KeepMax     int    // how many failed runs a worker saves
 	Corpus      string // directory of plans to mutate; empty for none
 	StopAtFirst bool

@@ -65,7 +65,7 @@ func (s fakeStore) diagnose(t *testing.T, loop *experiment.Loop) (investigated *
 	loop.Runner = &experimenttest.Runner{Store: s.run}
 
 	recorded := &experiment.Run{Dir: s.dir, Digest: "recorded", Result: experimenttest.Fails(panicked).Result}
-	recorded.Spec.Test.Runtime = record.Virtual
+	recorded.Spec.Test.Runtime = record.GoSim
 	return Diagnose(t.Context(), loop, recorded, nil)
 }
 
@@ -169,7 +169,7 @@ func diagnoseDeath(t *testing.T, loop *experiment.Loop, result harness.Result, t
 	}}
 
 	recorded := &experiment.Run{Dir: dir, Result: result}
-	recorded.Spec.Test = harness.Test{Runtime: record.Virtual, Time: harness.Duration(time.Minute)}
+	recorded.Spec.Test = harness.Test{Runtime: record.GoSim, Time: harness.Duration(time.Minute)}
 	_, d, err := Diagnose(t.Context(), loop, recorded, nil)
 	require.NoError(t, err)
 	return d, branches
@@ -208,7 +208,7 @@ func TestAReplayThatRunsOutOfTimeIsAnError(t *testing.T) {
 // after ten. The traced replays take the given times.
 func diagnoseMinute(t *testing.T, f facts.Facts, short, whole time.Duration) (d diagnosis.Diagnosis) {
 	recorded := &experiment.Run{Dir: harness.Dir(t.TempDir()), Result: experimenttest.Undecided("no service").Result}
-	recorded.Spec.Test.Runtime = record.Virtual
+	recorded.Spec.Test.Runtime = record.GoSim
 	recorded.Result.Facts = &f
 	recorded.Result.Duration = harness.Duration(time.Minute)
 

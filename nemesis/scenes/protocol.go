@@ -218,7 +218,7 @@ var protocolScenes = []scene{
 		steps:   readFromIsolatedLeader,
 	},
 	{
-		name:         pauseScene,
+		name:         PauseScene,
 		summary:      "the leader is paused while the others move on, and wakes up cut off, to a queue of reads",
 		kinds:        []string{"pause", "partition"},
 		optionalKind: "partition",

@@ -56,15 +56,15 @@ func TestOnlyTheFirstPauseOfTheDefaultWaitsForAnIdleLeader(t *testing.T) {
 		s, err := mix.Plan(rand.New(rand.NewPCG(1, 3)), p)
 		require.NoError(t, err)
 		for _, step := range s {
-			if _, isPause := step.Fault.(nemesis.Pause); isPause && step.Scene == pauseScene {
+			if _, isPause := step.Fault.(nemesis.Pause); isPause && step.Scene == PauseScene {
 				loads = append(loads, step.Load)
 			}
 		}
-		return loads[:1+shortPauses]
+		return loads[:PausePlays]
 	}
 
 	require.Equal(t, []nemesis.Load{nemesis.LateReads, "", "", "", ""}, loadsOfPauses())
 
 	// Without a partition, no other step could bring the late reads.
-	require.Equal(t, slices.Repeat([]nemesis.Load{nemesis.LateReads}, 1+shortPauses), loadsOfPauses("partition"))
+	require.Equal(t, slices.Repeat([]nemesis.Load{nemesis.LateReads}, PausePlays), loadsOfPauses("partition"))
 }

@@ -81,7 +81,7 @@ func playScenario(t testing.TB, file string, set []string, store string) (*proof
 		return nil, errors.New("it is no scenario; write one with `senkei replay RUN --save FILE`")
 	}
 
-	options := experiment.Options{Store: store, Check: newSettings(nil).check, Progress: testLog{t: t}.Startup}
+	options := experiment.Options{ResultsDir: store, Check: newSettings(nil).check, Progress: testLog{t: t}.Startup}
 	session, err := replay.Open(ctx, run, replay.Options{Options: options, Jobs: runtime.GOMAXPROCS(0)})
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ func TakesSystem(subcommand string) bool {
 	return slices.Contains([]string{"run", "hunt", "sim", "faults", "faults try"}, subcommand)
 }
 
-// These are record.Simulated, record.Virtual and systems.Reference, which this package may not import.
+// These are record.MachineSim, record.GoSim and systems.Reference, which this package may not import.
 const (
 	simulatedRuntime = "sim"
 	virtualRuntime   = "virtual"

@@ -38,12 +38,12 @@ const damagesPerRun = 5
 
 // promises holds a test for each word of a description's promise.
 var promises = map[string]harness.Test{
-	"linearizable":       {Promised: "linearizable"},
-	"none":               {Promised: "none"},
+	"linearizable":       {PromisedModel: "linearizable"},
+	"none":               {PromisedModel: "none"},
 	"stale":              {StaleReads: true},
-	"sequential":         {Promised: "sequential"},
-	"causal":             {Promised: "causal"},
-	"eventual":           {Promised: "eventual"},
+	"sequential":         {PromisedModel: "sequential"},
+	"causal":             {PromisedModel: "causal"},
+	"eventual":           {PromisedModel: "eventual"},
 	"keeps-acknowledged": {Crash: record.KeepsAcknowledged},
 	"keeps-nothing":      {Crash: record.KeepsNothing},
 	"crash-stop":         {Crash: record.CrashStop},

@@ -27,13 +27,13 @@ func (r run) isLegal() bool {
 		return false
 	case r.workload.Object == history.OnStore:
 		return r.isIsolated() && r.losesNoWrite()
-	case r.test.Promised == "eventual" && r.isJudged():
+	case r.test.PromisedModel == "eventual" && r.isJudged():
 		return r.converges()
 	case (isSession || r.isWeak()) && !r.losesNoWrite():
 		return false
 	case isSession && r.keepsSessionGuarantees(): // the workload asks for no more
 		return true
-	case r.test.Promised == "causal" && r.isJudged():
+	case r.test.PromisedModel == "causal" && r.isJudged():
 		return r.isCausal()
 	case r.isWeak():
 		return hasOrder(r.Ops, inSession, r.atomically)
@@ -45,7 +45,7 @@ func (r run) isLegal() bool {
 }
 
 func (r run) isWeak() bool {
-	return slices.Contains([]string{"sequential", "causal", "eventual"}, r.test.Promised)
+	return slices.Contains([]string{"sequential", "causal", "eventual"}, r.test.PromisedModel)
 }
 
 // isJudged reports whether Senkei has a model for the run's promise and workload. If not, the manual says that the run
@@ -56,11 +56,11 @@ func (r run) isJudged() bool {
 	switch {
 	case r.hasWatches() && r.mayRewrite():
 		return false
-	case r.test.Promised == "sequential":
+	case r.test.PromisedModel == "sequential":
 		return hasPlainRegisters || kind == history.OnStore
-	case r.test.Promised == "causal":
+	case r.test.PromisedModel == "causal":
 		return hasPlainRegisters
-	case r.test.Promised == "eventual":
+	case r.test.PromisedModel == "eventual":
 		return slices.Contains([]history.Object{history.OnRegister, history.OnSet, history.OnCounter, history.OnLog}, kind)
 	case r.test.Level == "read-atomic", r.test.Level == "causal":
 		return !r.hasLists()
@@ -74,7 +74,7 @@ func (r run) isJudged() bool {
 // judgesRevisions reports whether the revisions in the answers are part of the workload's property.
 func (r run) judgesRevisions() bool {
 	hasRevisions := r.workload.Name == "versioned-register" || r.workload.Name == "watch"
-	return hasRevisions && (r.isFile || r.test.Promised != "eventual") // a file is checked without the promise
+	return hasRevisions && (r.isFile || r.test.PromisedModel != "eventual") // a file is checked without the promise
 }
 
 // crash is the function of an operation that stands for a kill of all nodes.

@@ -156,7 +156,7 @@ func uselessHeal(t *testing.T, test harness.Test, w workloads.Workload) harness.
 // lostAnswers drops some answers of a store that lags as far as it may.
 func lostAnswers(t *testing.T, test harness.Test, w workloads.Workload) harness.Result {
 	s, requests := NewStore(None), 0
-	if test.StaleReads || test.Promised == "eventual" {
+	if test.StaleReads || test.PromisedModel == "eventual" {
 		s = NewStore(ReadsStale)
 	}
 	c := newCluster(s)

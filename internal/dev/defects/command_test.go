@@ -105,7 +105,7 @@ func TestCommand(t *testing.T) {
 				cells := cellsOf(t, c.defect, w)
 				cell := cells[slices.IndexFunc(cells, func(cell cell) bool { return cell.name == c.promise })]
 				description, args := way.start(t, c.defect)
-				promised := cell.test.Promised
+				promised := cell.test.PromisedModel
 				if cell.test.StaleReads {
 					promised += ", reads: stale"
 				}

@@ -35,18 +35,18 @@ type promise struct {
 }
 
 var promises = []promise{
-	{"linearizable", harness.Test{Promised: "linearizable", Crash: "keeps-all"}},
-	{"none", harness.Test{Promised: "none"}}, // judged as linearizable, to show what the store loses
-	{"stale", harness.Test{Promised: "linearizable", StaleReads: true}},
-	{"sequential", harness.Test{Promised: "sequential"}},
-	{"causal", harness.Test{Promised: "causal"}},
-	{"eventual", harness.Test{Promised: "eventual"}},
-	{"keeps-acknowledged", harness.Test{Promised: "linearizable", Crash: record.KeepsAcknowledged}},
-	{"keeps-nothing", harness.Test{Promised: "linearizable", Crash: record.KeepsNothing}},
-	{"crash-stop", harness.Test{Promised: "linearizable", Crash: record.CrashStop}},
-	{"store-wide", harness.Test{Promised: "linearizable", StoreWideRevisions: true}},
-	{"atomic", harness.Test{Promised: "linearizable", AtomicWatches: true, With: extras}},
-	{"on-request", harness.Test{Promised: "linearizable", CompactsOnRequest: true, With: extras}},
+	{"linearizable", harness.Test{PromisedModel: "linearizable", Crash: "keeps-all"}},
+	{"none", harness.Test{PromisedModel: "none"}}, // judged as linearizable, to show what the store loses
+	{"stale", harness.Test{PromisedModel: "linearizable", StaleReads: true}},
+	{"sequential", harness.Test{PromisedModel: "sequential"}},
+	{"causal", harness.Test{PromisedModel: "causal"}},
+	{"eventual", harness.Test{PromisedModel: "eventual"}},
+	{"keeps-acknowledged", harness.Test{PromisedModel: "linearizable", Crash: record.KeepsAcknowledged}},
+	{"keeps-nothing", harness.Test{PromisedModel: "linearizable", Crash: record.KeepsNothing}},
+	{"crash-stop", harness.Test{PromisedModel: "linearizable", Crash: record.CrashStop}},
+	{"store-wide", harness.Test{PromisedModel: "linearizable", StoreWideRevisions: true}},
+	{"atomic", harness.Test{PromisedModel: "linearizable", AtomicWatches: true, With: extras}},
+	{"on-request", harness.Test{PromisedModel: "linearizable", CompactsOnRequest: true, With: extras}},
 }
 
 var extras = workloads.LastingWatch().Extras
@@ -172,7 +172,7 @@ func cellsOf(t *testing.T, d Defect, w workloads.Workload) (cells []cell) {
 	if w.Object == history.OnStore {
 		marks += table[i].levels
 		for _, l := range levels {
-			columns = append(columns, promise{"level " + string(l), harness.Test{Promised: "linearizable", Level: l}})
+			columns = append(columns, promise{"level " + string(l), harness.Test{PromisedModel: "linearizable", Level: l}})
 		}
 	}
 	marks = strings.ReplaceAll(marks, " ", "")
@@ -283,7 +283,7 @@ func TestWeakPromisesDemandNothingOfACrashedNode(t *testing.T) {
 	for _, w := range []workloads.Workload{workloads.Register(), workloads.Set(), workloads.Counter(), workloads.Log()} {
 		for _, promised := range []string{"sequential", "eventual"} {
 			for _, d := range []Defect{None, LosesOne} {
-				test := harness.Test{Promised: promised, Crash: record.CrashStop}
+				test := harness.Test{PromisedModel: promised, Crash: record.CrashStop}
 				requireFits(t, d, d != None, newCluster(NewStore(d)).run(t, test, w, kill(time.Second, "n2")).Checks)
 			}
 		}
@@ -321,7 +321,7 @@ func TestAFailedRequestMayHaveCompacted(t *testing.T) {
 			}
 			return store.Do(r)
 		}
-		test := harness.Test{Promised: "linearizable", StoreWideRevisions: true, CompactsOnRequest: true, With: extras, Rate: 300}
+		test := harness.Test{PromisedModel: "linearizable", StoreWideRevisions: true, CompactsOnRequest: true, With: extras, Rate: 300}
 		got := c.run(t, test, workloads.LastingWatch(), schedule).Checks
 		require.Equal(t, keepsCompacting, got.Status == checker.Invalid, got.Reason)
 	}

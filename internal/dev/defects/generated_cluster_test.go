@@ -36,7 +36,7 @@ func newGeneratedCluster(d Design) *generatedCluster {
 	return &generatedCluster{design: d, store: NewGeneratedStore(d), open: map[history.Process]*Call{}}
 }
 
-func (c *generatedCluster) Name() string            { return record.Virtual }
+func (c *generatedCluster) Name() string            { return record.GoSim }
 func (c *generatedCluster) Nodes() []history.NodeID { return c.design.Nodes }
 func (c *generatedCluster) Now() time.Duration      { return c.events.now }
 

@@ -212,9 +212,9 @@ func seedsToRun(t *testing.T) (first, last uint64) {
 func runGenerated(t *testing.T, d Design) (*GeneratedStore, checker.Verdict) {
 	c, schedule := newGeneratedCluster(d), scheduleOf(t, d)
 	test := harness.Test{
-		Name: "generated", Runtime: record.Virtual, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
+		Name: "generated", Runtime: record.GoSim, Seed: d.Seed, Workload: d.Workload.Name, Nemesis: schedule.Kinds(),
 		Nodes: d.Nodes, Roles: c.Roles(), Direct: true, AsksLeader: d.Has(ClientsRedirect),
-		Promised: d.Consistency, Crash: d.Crash, StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.StoreWideRevisions,
+		PromisedModel: d.Consistency, Crash: d.Crash, StaleReads: d.Has(LaggingReads), StoreWideRevisions: d.StoreWideRevisions,
 		Clients: d.Options.Clients, Keys: d.Options.Keys, OpsPerKey: d.Options.OpsPerKey, Rate: d.Options.Rate,
 		ValueBytes: d.Options.ValueBytes, With: d.Options.With, Without: d.Options.Without,
 		Profile: "generated", // the user did not choose the faults' targets

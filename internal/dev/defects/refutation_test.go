@@ -72,7 +72,7 @@ func TestClientsReadTheirOwnWritesUnderAWeakPromise(t *testing.T) {
 
 		w, dir := workloads.Register(), harness.Dir(t.TempDir())
 		test := harness.Test{
-			Workload: w.Name, Promised: promised, Nodes: nodes, Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 30, Seed: 1,
+			Workload: w.Name, PromisedModel: promised, Nodes: nodes, Clients: 6, Keys: 1, OpsPerKey: 100, Rate: 30, Seed: 1,
 			Time: harness.Duration(RunTime), Recover: harness.Duration(2 * time.Second),
 		}
 		require.NoError(t, harness.Run(t.Context(), test, harness.Parts{Runtime: c, Workload: w}, dir))

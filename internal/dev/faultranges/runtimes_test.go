@@ -61,7 +61,7 @@ func TestASimulatedStoreServesAfterExtremeFaults(t *testing.T) {
 	testlevel.Slow(t, testlevel.Build)
 	t.Parallel()
 
-	for _, runtime := range []string{"sim", record.Virtual} {
+	for _, runtime := range []string{"sim", record.GoSim} {
 		t.Run(runtime, func(t *testing.T) {
 			sys, rt := referenceOn(t, runtime)
 			text, seconds := extremeSchedule(t, rt.Offers(sys))

@@ -197,7 +197,7 @@ func (p *page) isLoss(m []string) bool {
 		}
 	}
 
-	isStrict := !p.test.StaleReads && slices.Contains([]string{"", "linearizable", "none"}, p.test.Promised)
+	isStrict := !p.test.StaleReads && slices.Contains([]string{"", "linearizable", "none"}, p.test.PromisedModel)
 	if m[1] != "Lost for good" || !isStrict || red.In.F == history.Txn || write.In.F != history.Write && write.In.F != history.CAS {
 		return true
 	}

@@ -98,7 +98,7 @@ func run(
 	defer cancel()
 	rt := &runtime{job: j, scratch: scratch, disks: live.WantDisks(schedule.Needs()), endRun: cancel}
 	options := systems.Options{
-		Runtime: record.Virtual, NodeBinary: filepath.Join(programs, systems.Reference), NodeArgs: j.Test.NodeArgs,
+		Runtime: record.GoSim, NodeBinary: filepath.Join(programs, systems.Reference), NodeArgs: j.Test.NodeArgs,
 		Isolation: j.Test.Isolation, StartProgram: rt.startClientProgram, ClientLog: filepath.Join(string(dir), "clients.log"),
 	}
 	if j.Validation {

@@ -39,7 +39,7 @@ type runtime struct {
 	programsStarted int // on the clients' host
 }
 
-func (*runtime) Name() string { return record.Virtual }
+func (*runtime) Name() string { return record.GoSim }
 
 func (r *runtime) Offers(sys cluster.System) cluster.Offers { return job.Offers(sys, r.disks) }
 

@@ -34,7 +34,7 @@ func NewStop(sys systems.System, t harness.Test, target string, at time.Duration
 	if i < 0 {
 		return Stop{}, usage.Errorf("--debug %s: this run has only %s", target, textfmt.Enumerate(t.Nodes))
 	}
-	processes := launchesOf(sys.Unconfigured(record.Virtual), t.Nodes)[i].Processes
+	processes := launchesOf(sys.Unconfigured(record.GoSim), t.Nodes)[i].Processes
 	var targets []string
 	for _, p := range processes {
 		if p.Name == process || process == "" && len(processes) == 1 {

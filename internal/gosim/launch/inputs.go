@@ -69,7 +69,7 @@ func findInputs(sys systems.System, t harness.Test) *inputs {
 			in.searchPath(path, 0)
 		}
 	}
-	for _, text := range slices.Concat(t.NodeArgs, settingsOf(sys.Unconfigured(record.Virtual), t.Nodes)) {
+	for _, text := range slices.Concat(t.NodeArgs, settingsOf(sys.Unconfigured(record.GoSim), t.Nodes)) {
 		in.searchText([]byte(text), referencesMax)
 	}
 	return in

@@ -28,7 +28,7 @@ func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
 	if recordErr != nil && !isRecordMissing {
 		return experiment.Spec{}, Record{}, recordErr
 	}
-	if isRecordMissing && ended.Runtime == record.Simulated {
+	if isRecordMissing && ended.Runtime == record.MachineSim {
 		if stored.Digest, err = digest("", dir); err != nil {
 			return experiment.Spec{}, Record{}, err
 		}
@@ -39,7 +39,7 @@ func ReadRun(dir harness.Dir) (experiment.Spec, Record, error) {
 	case !errors.Is(err, fs.ErrNotExist):
 	case !isRecordMissing:
 		spec, err = specOfJob(dir, stored)
-	case ended.Runtime == record.Simulated:
+	case ended.Runtime == record.MachineSim:
 		spec.Test = ended.Settings()
 		spec.Test.Expect = nil // the faults have them, and a scenario would renumber only those
 		spec.Faults, err = plannedFaults(dir, ended.Test)

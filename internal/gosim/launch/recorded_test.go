@@ -18,7 +18,7 @@ func TestTheExpectationsOfAnOldRunStayWithTheirSteps(t *testing.T) {
 	dir := harness.Dir(t.TempDir())
 	require.NoError(t, os.WriteFile(dir.History(), nil, 0o644))
 	require.NoError(t, dir.WriteTest(record.Record{Test: harness.Test{
-		Runtime: record.Simulated, Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"},
+		Runtime: record.MachineSim, Workload: "register", Nodes: []history.NodeID{"n1", "n2", "n3"},
 		Time: harness.Duration(time.Minute), Expect: []nemesis.StepExpectation{{Step: 1, Fault: true}},
 		Provenance: record.Provenance{
 			Files: map[string]string{"steps.yaml": "- {at: 1s, for: 5s, fault: kill, targets: all, expect: {commits: none}}"},

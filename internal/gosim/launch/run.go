@@ -140,7 +140,7 @@ func (b *Build) newJob(spec experiment.Spec) (job.Job, error) {
 	j, err := job.New(t, spec.Faults)
 	j.Probe = spec.Probe
 
-	if t.Runtime == record.Virtual {
+	if t.Runtime == record.GoSim {
 		if err := b.CheckFunctions(spec.Faults); err != nil {
 			return job.Job{}, err
 		}
@@ -238,7 +238,7 @@ type driven struct {
 // drive runs the driver on j, which records the run in dir. It passes the driver's messages to observe, unless
 // that is nil.
 func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, observe func(job.Message)) (driven, error) {
-	if j.Test.Runtime == record.Simulated {
+	if j.Test.Runtime == record.MachineSim {
 		return driven{}, runStateMachines(ctx, j, dir)
 	}
 	input, err := json.Marshal(j)

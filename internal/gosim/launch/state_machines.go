@@ -13,11 +13,11 @@ import (
 	"senkei/internal/sim/simulation"
 )
 
-// This file repeats a run of the reference store on the runtime record.Simulated. A job decides such a run just as it
+// This file repeats a run of the reference store on the runtime record.MachineSim. A job decides such a run just as it
 // does one of Go programs, so both are replayed and shrunk alike. But the nodes are state machines in this process, and
 // need no driver.
 
-// NewEmptyBuild returns a build without executables, for tests on the runtime record.Simulated. The caller must close
+// NewEmptyBuild returns a build without executables, for tests on the runtime record.MachineSim. The caller must close
 // it.
 func NewEmptyBuild() (*Build, error) {
 	removeAbandonedBuilds()

@@ -25,7 +25,7 @@ func (b *Build) Validate(
 	ctx context.Context, system string, set []string, out io.Writer, verbose bool,
 ) (systems.ValidationFindings, error) {
 	j, err := b.newJob(experiment.Spec{Test: harness.Test{
-		System: system, Set: set, Runtime: record.Virtual, Seed: validationSeed, Nodes: systems.ValidationNodes(b.system),
+		System: system, Set: set, Runtime: record.GoSim, Seed: validationSeed, Nodes: systems.ValidationNodes(b.system),
 		OpTimeout: harness.Duration(systems.ValidationOpTimeout),
 	}})
 	if err != nil {

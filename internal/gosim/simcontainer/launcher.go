@@ -227,7 +227,7 @@ func (l *launcher) config(image string, mounts []mount.Mount) (*container.Config
 // who may use the daemon can see them.
 func (l *launcher) environment() []string {
 	names := []string{"TERM", "NO_COLOR", "TZ"}
-	if secrets, err := cluster.SystemAs[redact.Source](l.System.Unconfigured(record.Virtual)); err == nil {
+	if secrets, err := cluster.SystemAs[redact.Source](l.System.Unconfigured(record.GoSim)); err == nil {
 		names = append(names, secrets.SecretSources()...)
 	}
 

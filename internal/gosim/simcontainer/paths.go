@@ -41,7 +41,7 @@ func (l *launcher) paths(ctx context.Context) (hostPaths, error) {
 	// A replay looks for the store's files in the whole checkout, and a run records the checkout's commit.
 	paths.read = append(paths.read, ".", checkout.Root(realPath(".")), l.source)
 	paths.read = append(paths.read, launch.InputFiles(l.System)...)
-	if description := declared.OriginOf(l.System.Unconfigured(record.Virtual)).Source; checkout.IsFile(description) {
+	if description := declared.OriginOf(l.System.Unconfigured(record.GoSim)).Source; checkout.IsFile(description) {
 		paths.read = append(paths.read, description, filepath.Dir(description), checkout.Root(filepath.Dir(realPath(description))))
 	}
 

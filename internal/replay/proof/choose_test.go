@@ -20,7 +20,7 @@ const recordedSeed = 7
 // failedRun returns a run of eight faults, of which the fourth is a pause, and says that all of them took effect.
 func failedRun() (experiment.Spec, course) {
 	spec := experiment.Spec{Test: harness.Test{
-		Runtime: record.Virtual, Seed: recordedSeed, Time: harness.Duration(2 * time.Minute), OpsPerKey: 400,
+		Runtime: record.GoSim, Seed: recordedSeed, Time: harness.Duration(2 * time.Minute), OpsPerKey: 400,
 	}}
 	leader := nemesis.Targets{Spec: nemesis.Leader}
 

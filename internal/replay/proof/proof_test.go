@@ -276,7 +276,7 @@ func TestOneSlowSeedDoesNotCostATrialItsRate(t *testing.T) {
 		})
 		loop.Jobs = 2
 		loop.Deadline = time.Now().Add(3 * time.Minute)
-		spec := experiment.Spec{Test: harness.Test{Runtime: record.Virtual}}
+		spec := experiment.Spec{Test: harness.Test{Runtime: record.GoSim}}
 
 		r := run(t, FixCheck{Loop: loop, Spec: spec, IsFailingBuild: true}, Limits{})
 		require.Equal(t, loop.Deadline, time.Now())

@@ -124,7 +124,7 @@ func Open(what string, given runsetup.Options) (*Recording, error) {
 	case given.Runtime != "":
 		r.Kind = Live
 	}
-	hasPrograms := r.Kind == Live || r.Test.Runtime == record.Virtual
+	hasPrograms := r.Kind == Live || r.Test.Runtime == record.GoSim
 	if !hasPrograms && given.System != "" && given.System != systems.Reference {
 		return nil, usage.Errorf("--system does not apply to %s, whose nodes are state machines; "+
 			"a plan takes another program with --node", what)
@@ -150,7 +150,7 @@ func Locate(what string) (harness.Dir, record.Record, error) {
 }
 
 func isSimulation(runtime string) bool {
-	return runtime == record.Simulated || runtime == record.Virtual
+	return runtime == record.MachineSim || runtime == record.GoSim
 }
 
 // identify returns the run that "what" names, without its Setup.
@@ -186,7 +186,7 @@ func identify(what string) (*Recording, error) {
 		r.Kind = Planned
 	case err != nil:
 		return nil, err
-	case r.Test.Runtime == record.Simulated && r.Test.OpsPerKey == 0: // the run of a plan has no workload settings
+	case r.Test.Runtime == record.MachineSim && r.Test.OpsPerKey == 0: // the run of a plan has no workload settings
 		return nil, fmt.Errorf("%s was saved without its plan; to run it again: %s", r.Dir, r.Test.Replay)
 	case isSimulation(r.Test.Runtime):
 		r.Kind = Simulated

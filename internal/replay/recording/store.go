@@ -273,7 +273,7 @@ func timeToRecover(recorded harness.Test, sys systems.System) harness.Duration {
 }
 
 func (r *Recording) describeReference() string {
-	if r.Setup.Runtime == record.Virtual || r.Setup.Bug != "" && r.Kind == Live {
+	if r.Setup.Runtime == record.GoSim || r.Setup.Bug != "" && r.Kind == Live {
 		if root, err := binaries.SourceRoot(); err == nil {
 			return "Building the reference store from " + root
 		}
@@ -308,7 +308,7 @@ func (r *Recording) describe(sys systems.System) []string {
 	}
 	lines := []string{fmt.Sprintf("Store: %s, %s", sys.Name, origin)}
 	packages := sys.PackagesToBuild(r.Setup.Runtime)
-	if r.Setup.Runtime == record.Virtual {
+	if r.Setup.Runtime == record.GoSim {
 		packages = sys.Description.Packages()
 	}
 	lines = append(lines, describeBuilds(checkout.Absolute(filepath.Dir(r.Setup.System)), packages)...)

@@ -51,7 +51,7 @@ func Find(ctx context.Context, bug, runtime string, sys *systems.System) (b Set,
 		}
 		b.Agent, err = b.provide(ctx, "senkei-agent", "", on)
 	}
-	if err == nil && sys.IsReference() && runtime != record.Simulated {
+	if err == nil && sys.IsReference() && runtime != record.MachineSim {
 		b.Node, err = b.provide(ctx, "senkei-node", bug, on)
 	}
 	if err == nil {

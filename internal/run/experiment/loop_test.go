@@ -22,7 +22,7 @@ import (
 // seeds returns a simulated spec for each of the seeds 1 to n.
 func seeds(n int) (specs []experiment.Spec) {
 	for seed := range uint64(n) {
-		specs = append(specs, experiment.Spec{Test: harness.Test{Runtime: record.Virtual, Seed: seed + 1}})
+		specs = append(specs, experiment.Spec{Test: harness.Test{Runtime: record.GoSim, Seed: seed + 1}})
 	}
 	return specs
 }
@@ -136,10 +136,10 @@ func TestARunIsEndedOnlyIfItIsMuchSlowerThanUsual(t *testing.T) {
 		usual, last    time.Duration
 		wantOverstayed bool
 	}{
-		"within the least patience": {record.Virtual, time.Second, 29 * time.Second, false},
-		"beyond it":                 {record.Virtual, time.Second, 31 * time.Second, true},
-		"on a store that is slow":   {record.Virtual, 20 * time.Second, 3 * time.Minute, false},
-		"slow even for that store":  {record.Virtual, 20 * time.Second, 4 * time.Minute, true},
+		"within the least patience": {record.GoSim, time.Second, 29 * time.Second, false},
+		"beyond it":                 {record.GoSim, time.Second, 31 * time.Second, true},
+		"on a store that is slow":   {record.GoSim, 20 * time.Second, 3 * time.Minute, false},
+		"slow even for that store":  {record.GoSim, 20 * time.Second, 4 * time.Minute, true},
 		"real nodes that recover":   {"docker", time.Second, 9 * time.Minute, false},
 		"real nodes that hang":      {"docker", time.Second, time.Hour, true},
 	} {

@@ -61,9 +61,9 @@ type CheckFunc func(ctx context.Context, dir harness.Dir) (harness.Result, error
 
 // Options are what every runner needs from its command.
 type Options struct {
-	Store   string // the folder for the runs that are kept
-	Version string // of Senkei
-	Check   CheckFunc
+	ResultsDir string // the folder for the runs that are kept
+	Version    string // of Senkei
+	Check      CheckFunc
 	// Progress receives a line before each step that takes a while, such as a build.
 	Progress func(line string)
 }
@@ -79,15 +79,15 @@ func (o Options) Stamp(spec Spec) Spec {
 	return spec
 }
 
-// NewRunInStore stamps spec, and creates the directory of its run in the store.
-func (o Options) NewRunInStore(spec Spec) (*Run, error) {
+// NewRunInResults stamps spec, and creates the directory of its run in the store.
+func (o Options) NewRunInResults(spec Spec) (*Run, error) {
 	spec = o.Stamp(spec)
 
 	name := spec.Test.Name
 	if spec.FollowsLeader {
 		name += "-again"
 	}
-	dir, err := harness.NewDir(o.Store, name, spec.Test.Started)
+	dir, err := harness.NewDir(o.ResultsDir, name, spec.Test.Started)
 	if err != nil {
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func (s Spec) Recorded() reproduce.Recorded {
 
 // IsSimulated reports whether the run takes place on virtual time.
 func (s Spec) IsSimulated() bool {
-	return s.Test.Runtime == record.Simulated || s.Test.Runtime == record.Virtual
+	return s.Test.Runtime == record.MachineSim || s.Test.Runtime == record.GoSim
 }
 
 // derive returns a copy of s that is about to be changed. The command that gave s does not give that copy.

@@ -18,7 +18,7 @@ import (
 
 func TestReplayIsJudgedByTheSamePromise(t *testing.T) {
 	promise := harness.Test{
-		Promised: "sequential", Crash: "keeps-nothing", StaleReads: true,
+		PromisedModel: "sequential", Crash: "keeps-nothing", StaleReads: true,
 		Isolation: "repeatable-read", Level: "snapshot-isolation",
 	}
 	run := record.Record{Test: promise}

@@ -121,7 +121,7 @@ func (r *Prepared) NewRunner(
 	ctx context.Context, resultsDir string, out io.Writer, recheck experiment.CheckFunc,
 ) (experiment.Runner, error) {
 	options := experiment.Options{
-		Store: resultsDir, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
+		ResultsDir: resultsDir, Version: r.Test.Version, Progress: func(line string) { fmt.Fprintln(out, line) },
 	}
 
 	runtime := traits.Of(r.Runtime.Name)

@@ -16,21 +16,21 @@ func AddRuntimeFlag(flags *pflag.FlagSet, name *string, defaultName, usage strin
 }
 
 // runtimeValue is the value of --runtime. Users choose both simulations with "sim", and the setup of a run then replaces
-// that name with record.Virtual if it simulates Go programs. The flag neither accepts nor shows the replacement, so
+// that name with record.GoSim if it simulates Go programs. The flag neither accepts nor shows the replacement, so
 // that the result of [Args] can be parsed again.
 type runtimeValue string
 
 func (v *runtimeValue) Type() string { return "string" }
 
 func (v *runtimeValue) String() string {
-	if *v == record.Virtual {
-		return record.Simulated
+	if *v == record.GoSim {
+		return record.MachineSim
 	}
 	return string(*v)
 }
 
 func (v *runtimeValue) Set(name string) error {
-	if name == record.Virtual {
+	if name == record.GoSim {
 		return fmt.Errorf("choose one of %s", runtimes.Choices())
 	}
 	*v = runtimeValue(name)

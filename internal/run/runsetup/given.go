@@ -18,7 +18,7 @@ func (o *Options) findSystem() (systems.System, error) {
 		return systems.Find(o.System, o.Set...)
 	}
 	origin := declared.OriginOf(o.Given)
-	simulated := o.Runtime == record.Simulated || o.Runtime == record.Virtual
+	simulated := o.Runtime == record.MachineSim || o.Runtime == record.GoSim
 	if origin.Source == "" && (simulated || len(o.Set) > 0) {
 		return systems.System{}, usage.Errorf("%s was not read from a description's file, "+
 			"which a simulation and --set need", o.Given.Name())

@@ -37,7 +37,7 @@ func resolveIsolation(t *harness.Test, sys systems.System, w workloads.Workload)
 	}
 	t.Isolation, t.Level = asked, cmp.Or(t.Level, promised)
 	if asked != "" {
-		t.Judged = describeIsolation(t.System, asked, promised, t.Level)
+		t.LevelSummary = describeIsolation(t.System, asked, promised, t.Level)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func (o *Options) NewLiveRunner(
 // Run implements [experiment.Runner]. A run that ctx has interrupted is checked all the same, unless Options.Check
 // refuses that.
 func (l *LiveRunner) Run(ctx context.Context, spec experiment.Spec, observer experiment.Observer) (*experiment.Run, error) {
-	run, err := l.NewRunInStore(spec)
+	run, err := l.NewRunInResults(spec)
 	if err != nil {
 		return nil, err
 	}

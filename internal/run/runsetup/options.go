@@ -71,7 +71,7 @@ type Options struct {
 // ResolveSystem returns the store under test, as chosen by --system, --set, --compose, --binary, --upgrade and
 // --pack. It also checks that the secrets of the store's description, such as passwords from the environment, are
 // available. If the nodes come from a compose file, it sets o.Runtime to Docker. For a store with a
-// description, and with --whole-program, the runtime "sim" means record.Virtual.
+// description, and with --whole-program, the runtime "sim" means record.GoSim.
 //
 // It replaces the credentials in o.Set and o.NodeArgs by references to the environment. It does so in place, so that
 // the flags which are bound to them no longer have them either. A command line that is to be stored must therefore be
@@ -95,13 +95,13 @@ func (o *Options) ResolveSystem(ctx context.Context) (systems.System, error) {
 	if sys.HasOnlyProgram() && o.Workload == workloads.Register().Name { // the default
 		o.Workload = workloads.Program().Name
 	}
-	if o.Runtime == record.Simulated && (o.WholeProgram || !sys.IsReference()) {
-		o.Runtime = record.Virtual
+	if o.Runtime == record.MachineSim && (o.WholeProgram || !sys.IsReference()) {
+		o.Runtime = record.GoSim
 	}
-	if o.WholeProgram && o.Runtime != record.Virtual {
+	if o.WholeProgram && o.Runtime != record.GoSim {
 		return sys, usage.Errorf("--whole-program needs --runtime sim")
 	}
-	if o.Runtime == record.Virtual && len(o.Binaries)+len(o.Upgrades)+len(o.Compose) > 0 {
+	if o.Runtime == record.GoSim && len(o.Binaries)+len(o.Upgrades)+len(o.Compose) > 0 {
 		return sys, usage.Errorf("a simulation builds the packages that the description names; " +
 			"omit --binary, --upgrade and --compose")
 	}
@@ -143,13 +143,13 @@ func (o *Options) ApplyDefaults(sys systems.System, explicit Explicit) error {
 		}
 	}
 	o.timeFollowsSchedule = !explicit.Time
-	if o.Runtime == record.Virtual && !explicit.Rate {
+	if o.Runtime == record.GoSim && !explicit.Rate {
 		o.Rate = virtualRate
 	}
 	o.hasDefaultNemesis = !explicit.Nemesis
 	switch {
 	case explicit.Nemesis:
-	case o.Runtime == record.Virtual && o.Profile == "" && o.ScheduleFile == "":
+	case o.Runtime == record.GoSim && o.Profile == "" && o.ScheduleFile == "":
 		o.Profile = scenes.MixedProfile
 	case sys.IsRunning():
 		o.Nemesis = nil // an existing cluster gets no faults by default
@@ -172,7 +172,7 @@ const scenesTimeMin = 15 * time.Second
 func (o *Options) getsScenes(sys systems.System) bool {
 	choseFaults := o.Profile != "" || o.ScheduleFile != ""
 	hasOwnFaults := sys.Description != nil && len(sys.Description.FaultDefinitions()) > 0
-	return !choseFaults && !hasOwnFaults && o.Runtime != record.Simulated && time.Duration(o.Time) >= scenesTimeMin
+	return !choseFaults && !hasOwnFaults && o.Runtime != record.MachineSim && time.Duration(o.Time) >= scenesTimeMin
 }
 
 // applyDescription takes the number of nodes and the timing from the system's description.
@@ -223,8 +223,8 @@ func (o *Options) Check(sys systems.System) error {
 	); err != nil {
 		return err
 	}
-	switch simulated := o.Runtime == record.Simulated || o.Runtime == record.Virtual; {
-	case o.Runtime == record.Simulated && len(o.NodeArgs) > 0:
+	switch simulated := o.Runtime == record.MachineSim || o.Runtime == record.GoSim; {
+	case o.Runtime == record.MachineSim && len(o.NodeArgs) > 0:
 		return usage.Errorf("simulated nodes have no command line; omit --node-arg")
 	case simulated && o.Compress:
 		return usage.Errorf("simulated runs cannot be compressed; omit --compress")

@@ -119,7 +119,7 @@ func (l *LiveRunner) control(ctx context.Context, spec experiment.Spec, how stri
 	}
 	defer os.RemoveAll(store)
 
-	run, err := experiment.Options{Store: store, Version: l.Version}.NewRunInStore(spec)
+	run, err := experiment.Options{ResultsDir: store, Version: l.Version}.NewRunInResults(spec)
 	if err != nil || l.Record(ctx, run.Spec, run.Dir, experiment.NopObserver{}) != nil || ctx.Err() != nil {
 		return checker.Unknown
 	}

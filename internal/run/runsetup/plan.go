@@ -111,8 +111,8 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 	t.With = sys.SupportedExtras(w)
 
 	// Under a weak promise, not every check can decide deletes. The simulator of state machines inspects the nodes itself.
-	isWeak := promise.Promise{Model: t.Promised}.IsWeak()
-	if isWeak || t.Runtime == record.Simulated || w.Object != history.OnRegister {
+	isWeak := promise.Promise{Model: t.PromisedModel}.IsWeak()
+	if isWeak || t.Runtime == record.MachineSim || w.Object != history.OnRegister {
 		return
 	}
 
@@ -124,7 +124,7 @@ func (o *Options) planRequests(t *harness.Test, sys systems.System, w workloads.
 
 // checkInstalled returns a usage error if one of the system's binaries is not installed.
 func (o *Options) checkInstalled(sys systems.System, runtime string) error {
-	if sys.Description == nil || runtime == record.Virtual {
+	if sys.Description == nil || runtime == record.GoSim {
 		return nil
 	}
 	toBuild := sys.PackagesToBuild(runtime)
@@ -154,7 +154,7 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 		t.Name += "-" + o.Bug
 	}
 	t.Direct = t.Direct || sys.IsReference()
-	if sys.IsReference() && runtime != record.Simulated { // the simulator has its own rule for liveness, and its own logs
+	if sys.IsReference() && runtime != record.MachineSim { // the simulator has its own rule for liveness, and its own logs
 		t.MajorityServes = true
 		if t.Profile == nemesis.DefaultMix {
 			t.NodeArgs = withShortLog(t.NodeArgs)
@@ -162,8 +162,8 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 	}
 	if d := sys.Description; d != nil {
 		t.Described = true
-		t.Promise = cmp.Or(t.Promise, d.Sentence())
-		t.Promised = cmp.Or(t.Promised, d.Promise.Consistency.String())
+		t.PromiseText = cmp.Or(t.PromiseText, d.Sentence())
+		t.PromisedModel = cmp.Or(t.PromisedModel, d.Promise.Consistency.String())
 		t.Direct = d.AsksOwnNode()
 		t.AsksLeader = d.Clients.Of.String() == "leader"
 		t.Crash = cmp.Or(t.Crash, d.Promise.Crash.String())

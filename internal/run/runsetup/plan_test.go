@@ -48,7 +48,7 @@ func TestOnlyTheDefaultWorkloadTestsEmptyKeys(t *testing.T) {
 
 	require.Equal(t, harness.Test{With: []history.Func{history.CAS, history.Delete}}, plan(true, harness.Test{}))
 	require.Equal(t, harness.Test{}, plan(false, harness.Test{}))
-	for _, unchanged := range []harness.Test{{Promised: "causal"}, {Runtime: record.Simulated}} {
+	for _, unchanged := range []harness.Test{{PromisedModel: "causal"}, {Runtime: record.MachineSim}} {
 		require.Equal(t, unchanged, plan(true, unchanged))
 	}
 }

@@ -55,7 +55,7 @@ func (r Runtime) New(o Options) cluster.Runtime {
 // Offers returns the capabilities, such as injecting certain faults, that the runtime has when it runs the
 // system s.
 func (r Runtime) Offers(s systems.System) cluster.Offers {
-	if r.Name == record.Virtual {
+	if r.Name == record.GoSim {
 		return virtualOffers(s)
 	}
 	return r.New(Options{Disks: true}).Offers(s.Unconfigured(r.Name))
@@ -76,7 +76,7 @@ func (r Runtime) CheckReady(ctx context.Context, s systems.System) error {
 	if err := r.CheckAvailable(ctx); err != nil {
 		return err
 	}
-	if r.Name == record.Virtual && simcontainer.IsNeeded() {
+	if r.Name == record.GoSim && simcontainer.IsNeeded() {
 		return &simcontainer.NeededError{System: s}
 	}
 	return nil

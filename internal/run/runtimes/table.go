@@ -35,10 +35,10 @@ func All() []Runtime {
 			})
 		}},
 		localRuntime(local.Options{}),
-		{record.Simulated, alwaysAvailable, func(o Options) cluster.Runtime {
+		{record.MachineSim, alwaysAvailable, func(o Options) cluster.Runtime {
 			return simulation.Runtime(o.Seed, o.OpTimeout)
 		}},
-		{record.Virtual, virtualAvailable, func(o Options) cluster.Runtime { return virtualRuntime{o.Disks} }},
+		{record.GoSim, virtualAvailable, func(o Options) cluster.Runtime { return virtualRuntime{o.Disks} }},
 	}
 }
 
@@ -87,9 +87,9 @@ func For(s systems.System) []Runtime {
 		return []Runtime{existingClusterRuntime()}
 	}
 	// Each kind of system has one simulation that --runtime sim means.
-	other := record.Virtual
+	other := record.GoSim
 	if !s.IsReference() {
-		other = record.Simulated
+		other = record.MachineSim
 	}
 	return slices.DeleteFunc(All(), func(r Runtime) bool { return r.Name == other })
 }

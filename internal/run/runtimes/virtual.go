@@ -19,7 +19,7 @@ import (
 // together with the whole harness; see package launch. So this one can only say what it offers.
 type virtualRuntime struct{ disks bool }
 
-func (virtualRuntime) Name() string { return record.Virtual }
+func (virtualRuntime) Name() string { return record.GoSim }
 
 func (r virtualRuntime) Offers(sys cluster.System) cluster.Offers { return job.Offers(sys, r.disks) }
 
@@ -42,7 +42,7 @@ func CanSimulate(ctx context.Context, s systems.System) bool {
 // virtualOffers returns the capabilities of a simulation of s. They do not include the faults that its description
 // defines by commands.
 func virtualOffers(s systems.System) cluster.Offers {
-	o := job.Offers(s.Unconfigured(record.Virtual), true)
+	o := job.Offers(s.Unconfigured(record.GoSim), true)
 	if s.IsReference() {
 		return o
 	}

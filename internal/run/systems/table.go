@@ -22,7 +22,7 @@ import (
 // Reference is the value of --system that selects Senkei's own Raft-based store, known as the reference node.
 const Reference = "node"
 
-// virtual is record.Virtual, which this package may not import.
+// virtual is record.GoSim, which this package may not import.
 const virtual = "virtual"
 
 // All returns the built-in systems, starting with the reference node.

@@ -16,7 +16,7 @@ import (
 // command that replays the run.
 func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) record.SimulatedRun {
 	test := record.Record{Test: record.Test{
-		System: "node", Runtime: record.Simulated, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
+		System: "node", Runtime: record.MachineSim, Workload: p.Workload, Nodes: p.Nodes, Clients: p.Clients,
 		Time: harness.Duration(p.Safety), OpTimeout: harness.Duration(p.Settings.Client.OpTimeout), Seed: p.Seed,
 		Nemesis: o.Applied.Kinds(),
 	}}

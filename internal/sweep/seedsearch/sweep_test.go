@@ -32,12 +32,12 @@ func passes(experiment.Spec) outcome { return experimenttest.Passes() }
 func newSweep(t *testing.T, first, last uint64) (Sweep, systems.System) {
 	sys, err := systems.Find(systems.Reference)
 	require.NoError(t, err)
-	if rt, _, err := runtimes.Choose(t.Context(), sys, record.Virtual); err != nil || rt.CheckSupports(sys) != nil {
+	if rt, _, err := runtimes.Choose(t.Context(), sys, record.GoSim); err != nil || rt.CheckSupports(sys) != nil {
 		t.Skip("this machine cannot simulate Go programs")
 	}
 
 	test := harness.Test{
-		System: systems.Reference, Runtime: record.Virtual, Workload: "register", Profile: scenes.MixedProfile,
+		System: systems.Reference, Runtime: record.GoSim, Workload: "register", Profile: scenes.MixedProfile,
 		Clients: 4, Keys: 1, OpsPerKey: runsetup.DefaultOpsPerKey, OpTimeout: harness.Duration(time.Second), ValueBytes: 8,
 	}
 	return Sweep{Setup: runsetup.Options{Test: test, NodeCount: 3}, First: first, Last: last}, sys

@@ -130,7 +130,7 @@ const interruptedCheckTime = time.Second
 // RunnerOptions returns the options of a runner that keeps its runs in store, and prints its progress to out.
 func RunnerOptions(out io.Writer, store string, limits CheckLimits) experiment.Options {
 	progress := func(line string) { terminal.PrintLine(out, "%s", line) }
-	return experiment.Options{Store: store, Version: Version, Check: limits.CheckQuietly, Progress: progress}
+	return experiment.Options{ResultsDir: store, Version: Version, Check: limits.CheckQuietly, Progress: progress}
 }
 
 // CheckQuietly checks the run in dir as one of many, and shows no progress.

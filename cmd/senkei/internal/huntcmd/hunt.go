@@ -71,7 +71,7 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 
 	h, err := hunt.New(cmd.Context(), hunt.Settings{
 		Setup: f.Options, NodesGiven: cmd.Flags().Changed("nodes"), KeepGoing: f.keepGoing, Known: cli.KnownFailures(cmd),
-		Store: f.store,
+		ResultsDir: f.store,
 	})
 	if err := cmp.Or(err, f.limits.Validate()); err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 	// Only a run on real nodes is judged for long enough to show the progress of its checks.
 	f.limits.IsSearch = true
 	h.Check = f.limits.CheckQuietly
-	if !h.IsSimulated() {
+	if !h.IsGoSim() {
 		h.Check = func(_ context.Context, dir harness.Dir) (harness.Result, error) {
 			result, err := cli.CheckAfterRun(cmd, dir, f.limits)
 			return result.Result, err
@@ -99,7 +99,7 @@ func (f *huntFlags) run(cmd *cobra.Command) error {
 
 	terminal.PrintLine(out, "Senkei: hunting in %s for %v, seed %d", h.System.Name, h.Budget(), f.Seed)
 	cli.PrintServices(out, h.System)
-	if h.IsSimulated() {
+	if h.IsGoSim() {
 		cli.PrintBuilding(out, h.System)
 	} else if err := runcommand.RemoveCrashed(ctx, out); err != nil {
 		return err

@@ -39,7 +39,7 @@ func followHunt(out io.Writer, h *hunt.Hunt, verbose bool) (stop func()) {
 		mu.Lock()
 		defer mu.Unlock()
 		end = time.Now().Add(h.TimeLeft())
-		if h.IsSimulated() && !verbose {
+		if h.IsGoSim() && !verbose {
 			doing = line
 			return
 		}

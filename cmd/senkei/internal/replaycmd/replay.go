@@ -111,9 +111,9 @@ func (f *replayFlags) replay(cmd *cobra.Command, what string) error {
 		return err
 	case playsSeeds:
 		return f.replaySeeds(cmd, run)
-	case f.stacksAt > 0 && run.Setup.Runtime != record.Virtual:
+	case f.stacksAt > 0 && run.Setup.Runtime != record.GoSim:
 		return usage.Errorf("--stacks-at needs the run of a simulated Go store")
-	case f.debug != "" && run.Setup.Runtime != record.Virtual:
+	case f.debug != "" && run.Setup.Runtime != record.GoSim:
 		return usage.Errorf("--debug needs the run of a simulated Go store; see `senkei help simulate`")
 	case f.debug != "":
 		return f.replayInDebugger(cmd, run)
@@ -186,7 +186,7 @@ func (f *replayFlags) withSession(
 		return f.withPlanSession(cmd, run, use)
 	}
 
-	options := cli.RunnerOptions(f.out, f.Store, f.Limits)
+	options := cli.RunnerOptions(f.out, f.ResultsDir, f.Limits)
 	options.Progress = func(line string) { terminal.PrintLine(f.out, "%s", line) } // a countdown may take the place of f.out
 
 	session, err := replay.Open(cmd.Context(), run, replay.Options{

@@ -124,7 +124,7 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 		printReplayComparison(f.out, given, r.Outcome)
 	}
 
-	dir, err := harness.NewDir(f.Store, "sim-"+given.Plan.Workload, time.Now())
+	dir, err := harness.NewDir(f.ResultsDir, "sim-"+given.Plan.Workload, time.Now())
 	if err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) 
 			return err
 		}
 	}
-	if latest, err := filepath.EvalSymlinks(filepath.Join(f.Store, "latest")); err == nil {
+	if latest, err := filepath.EvalSymlinks(filepath.Join(f.ResultsDir, "latest")); err == nil {
 		defer f.MarkLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
 	}
 

@@ -99,7 +99,7 @@ func (f *replayFlags) shrinkCommandLine(dir harness.Dir) cmdline.Command {
 // ShrinkFound shrinks the violation that a hunt found, or prints the command for that if the hunt has too little time
 // left. The violation stands whether or not a smaller run is found, so errors are only printed.
 func ShrinkFound(cmd *cobra.Command, out io.Writer, h hunt.Settings, limits cli.CheckLimits, o hunt.Outcome) {
-	f := replayFlags{Flags: simcmd.Flags{Store: h.Store, Limits: limits}, within: o.Shrinking.Budget, out: out}
+	f := replayFlags{Flags: simcmd.Flags{ResultsDir: h.ResultsDir, Limits: limits}, within: o.Shrinking.Budget, out: out}
 	f.setKnown(cmd)
 	if o.Shrinking.Budget == 0 {
 		terminal.PrintLine(terminal.AsCode(out), "To shrink it, which may take %v: %s", o.Shrinking.Estimate, f.shrinkCommandLine(o.Run))
@@ -109,7 +109,7 @@ func ShrinkFound(cmd *cobra.Command, out io.Writer, h hunt.Settings, limits cli.
 	run, err := recording.Open(string(o.Run), runsetup.Options{Pack: h.Setup.Pack, ComposeAllow: h.Setup.ComposeAllow})
 	if err == nil {
 		if run.Kind == recording.Live {
-			f.Store = filepath.Join(string(o.Run), "shrink")
+			f.ResultsDir = filepath.Join(string(o.Run), "shrink")
 		}
 		_, err = f.shrink(cmd, run)
 	}

@@ -61,7 +61,7 @@ print what the run recorded.`,
 	flags := cmd.Flags()
 	flags.DurationVar(&f.within, "budget", 3*time.Minute, "how long to look, once the store is built")
 	flags.StringVar(&f.given.System, "system", "", "the store's description (default: the run's, in the current checkout)")
-	flags.StringVar(&f.Store, "results", checkout.ResultsDir(), "the `FOLDER` for the new run, if the store has changed")
+	flags.StringVar(&f.ResultsDir, "results", checkout.ResultsDir(), "the `FOLDER` for the new run, if the store has changed")
 	flags.BoolVar(&f.json, "json", false, "print the result as JSON on stdout, progress on stderr")
 	flags.Bool("verbose", false, "also print all observations, with their call trees")
 	f.Limits.AddFlags(cmd)
@@ -86,7 +86,7 @@ func (f *replayFlags) why(cmd *cobra.Command, what string) error {
 	if result.Signature.IsZero() && result.Checks.Status == checker.Valid {
 		return usage.Errorf("%s shows no failure to explain: it is %s", dir, result.Verdict)
 	}
-	if t.Runtime != record.Virtual {
+	if t.Runtime != record.GoSim {
 		return f.printDiagnosis(cmd, dir, result, diagnosis.Diagnosis{Found: diagnosis.Nothing, Summary: howToSimulate(dir, t.Test)})
 	}
 	run, err := recording.Open(string(dir), f.given)
@@ -105,14 +105,14 @@ func howToSimulate(dir harness.Dir, t harness.Test) []string {
 	switch t.Runtime {
 	case record.Maelstrom:
 		return []string{limit}
-	case record.Simulated:
+	case record.MachineSim:
 		return []string{limit, fmt.Sprintf("To reduce this one to a few messages: %s", cmdline.Senkei("shrink", dir))}
 	}
 	if sys, err := systems.Find(t.System, t.Set...); err != nil || !sys.IsReference() && sys.Description.CheckVirtual() != nil {
 		return []string{limit + " If the store is written in Go, name its main package in the description, and that of " +
 			"any client program. Then run senkei hunt with --runtime sim; see senkei help simulate."}
 	}
-	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", record.Simulated)
+	hunt := cmdline.Senkei("hunt", t.System).Flag("runtime", record.MachineSim)
 	for _, setting := range t.Set {
 		hunt = hunt.Flag("set", setting)
 	}

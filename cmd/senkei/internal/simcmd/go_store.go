@@ -62,7 +62,7 @@ func (f *Flags) planGoStoreSweep(cmd *cobra.Command, seeds sweep.Range) (systems
 		cli.RefuseFlags(flags, "does not apply to a system of Go programs", "node", "corpus", "blind", "rules")); err != nil {
 		return systems.System{}, seedsearch.Sweep{}, err
 	}
-	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, record.Virtual
+	setup.System, setup.Bug, setup.Runtime = f.System, f.Bug, record.GoSim
 	setup.Profile, setup.Workload, setup.NodeCount = f.Profile, f.Workload, cmp.Or(f.UserNode.nodes, 3)
 	setup.Disk = f.Disk
 	setup.Clients, setup.Keys, setup.OpsPerKey = runsetup.DefaultClients, runsetup.DefaultKeys, runsetup.DefaultOpsPerKey
@@ -118,7 +118,7 @@ func (f *Flags) runGoStore(cmd *cobra.Command) error {
 
 	cli.PrintBuilding(errs, sys)
 	options := simrunner.Options{
-		Options: cli.RunnerOptions(errs, f.Store, f.Limits), Cover: f.cover != "",
+		Options: cli.RunnerOptions(errs, f.ResultsDir, f.Limits), Cover: f.cover != "",
 		ReviewsKeptRuns: true, ChecksInterruptedRuns: true,
 	}
 	s, err := simrunner.New(ctx, sys, w.Setup.Test, options)

@@ -36,7 +36,7 @@ import (
 type Flags struct {
 	campaign.Simulation
 	RuleClasses sim.RuleClass // 0 selects all rules
-	Store       string
+	ResultsDir  string
 	corpus      string // directory of plans to mutate; empty for none
 	cover       string // file for the coverage profile; empty for none
 	Jobs        int
@@ -190,7 +190,7 @@ func (f *Flags) AddCommonFlags(cmd *cobra.Command) {
 		"check only what clients see, as with real nodes, and not the invariants")
 	flags.Var(rulesFlag{&f.RuleClasses}, "rules",
 		"check only these `CLASSES` of rules: any of safety, liveness and design, joined by commas")
-	flags.StringVar(&f.Store, "results", checkout.ResultsDir(), "the `FOLDER` in which failed runs are kept")
+	flags.StringVar(&f.ResultsDir, "results", checkout.ResultsDir(), "the `FOLDER` in which failed runs are kept")
 	f.Limits.AddFlags(cmd)
 	f.UserNode.flags(cmd)
 }
@@ -273,7 +273,7 @@ func (f *Flags) Options() simulation.Options {
 func (f *Flags) Config() sweep.Config {
 	return sweep.Config{
 		Simulation: f.Simulation, Options: f.Options(), NodeCommand: f.UserNode.Command,
-		Store: f.Store, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: cli.Version,
+		ResultsDir: f.ResultsDir, KeepMax: f.keepMax, Corpus: f.corpus, StopAtFirst: f.stopAtFirst, Version: cli.Version,
 		Known: f.Known, NodeCount: f.UserNode.nodes, SystemArgs: f.setupArgs, Schedule: f.schedule, Budget: f.budget,
 	}
 }
@@ -281,7 +281,7 @@ func (f *Flags) Config() sweep.Config {
 // MarkLatest points store/latest to dir, so that "senkei view" shows that run by default. If that fails, it
 // only prints a warning, because the user is also shown the run's own path.
 func (f *Flags) MarkLatest(cmd *cobra.Command, dir harness.Dir) {
-	if err := dir.MarkLatest(f.Store); err != nil {
+	if err := dir.MarkLatest(f.ResultsDir); err != nil {
 		terminal.PrintLine(cmd.ErrOrStderr(), "Warning: %v", err)
 	}
 }

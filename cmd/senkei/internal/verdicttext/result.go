@@ -93,7 +93,7 @@ func (v *Text) addWhy(r harness.Result) {
 		return
 	}
 	dir := harness.Dir(filepath.Dir(r.Report))
-	if t, err := dir.ReadTest(); err == nil && t.Runtime == record.Virtual {
+	if t, err := dir.ReadTest(); err == nil && t.Runtime == record.GoSim {
 		v.AddCode(RankLink, "Diagnose", cmdline.Senkei("why", dir).String())
 	}
 }

@@ -66,7 +66,7 @@ func newCrossChecker() crossChecker {
 
 // needsCrossCheck reports whether a node of r has failed in a simulation of real programs.
 func (s *Runner) needsCrossCheck(r *experiment.Run) bool {
-	return !s.IsCrossChecked && r.Spec.Test.Runtime == record.Virtual && r.Result.NodeFailed()
+	return !s.IsCrossChecked && r.Spec.Test.Runtime == record.GoSim && r.Result.NodeFailed()
 }
 
 // doubtIfControlDiffers makes r unknown if a node failed in it, and the control run fails only in the simulation.

@@ -50,5 +50,5 @@ func (s *Runner) countCrossChecks(ctx context.Context, r *experiment.Run) error 
 
 	r.Dir, r.Result, r.Doubts = gravest.Dir, gravest.Result, gravest.Doubts
 	r.Result.Failures = slices.Concat(r.Result.Failures, further)
-	return r.Dir.MarkLatest(s.Store)
+	return r.Dir.MarkLatest(s.ResultsDir)
 }

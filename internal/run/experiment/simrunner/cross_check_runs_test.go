@@ -33,7 +33,7 @@ func keepWithCrossCheck(t *testing.T, own, other signature.Signature) (*Runner, 
 		}
 		return result, err
 	}
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}}}
+	s := &Runner{Options: Options{Options: experiment.Options{ResultsDir: t.TempDir(), Check: judge}}}
 	play := func(seed uint64) *experiment.Run {
 		dir := harness.Dir(t.TempDir())
 		r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store", Seed: seed}}, Dir: dir, Temporary: dir}
@@ -55,7 +55,7 @@ func TestAViolationInACrossCheckMakesTheRunInvalid(t *testing.T) {
 	require.True(t, r.Result.Failures.Has(exit))
 	require.Contains(t, r.Dir, "store-cross-check-seed-2")
 
-	latest, err := harness.Dir(filepath.Join(s.Store, "latest")).ReadTest()
+	latest, err := harness.Dir(filepath.Join(s.ResultsDir, "latest")).ReadTest()
 	require.NoError(t, err)
 	require.EqualValues(t, 2, latest.Seed)
 }
@@ -73,5 +73,5 @@ func TestACrossCheckThatFailsAlikeIsNotKept(t *testing.T) {
 	acrossPowerCut.Fault = signature.PowerCut
 	s, r := keepWithCrossCheck(t, acrossPowerCut, lostWrite)
 	require.Len(t, r.Result.Failures, 1)
-	require.NoDirExists(t, filepath.Join(s.Store, "store-cross-check-seed-2"))
+	require.NoDirExists(t, filepath.Join(s.ResultsDir, "store-cross-check-seed-2"))
 }

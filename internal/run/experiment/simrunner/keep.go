@@ -58,9 +58,9 @@ func (s *Runner) concludeInterrupted(ctx context.Context, r *experiment.Run) err
 // keepOverstayed keeps a run that the budget has ended. It gets no review, which would repeat it and overstay again.
 func (s *Runner) keepOverstayed(ctx context.Context, r *experiment.Run) error {
 	// The user may have named the link store/latest as the run to shrink, and will do so again with a larger budget.
-	link := filepath.Join(s.Store, "latest")
+	link := filepath.Join(s.ResultsDir, "latest")
 	if latest, err := os.Readlink(link); err == nil && filepath.IsLocal(latest) {
-		defer func() { _ = harness.Dir(filepath.Join(s.Store, latest)).MarkLatest(s.Store) }()
+		defer func() { _ = harness.Dir(filepath.Join(s.ResultsDir, latest)).MarkLatest(s.ResultsDir) }()
 	}
 	if err := s.moveToStore(r); err != nil {
 		return err
@@ -76,7 +76,7 @@ func (s *Runner) keepOverstayed(ctx context.Context, r *experiment.Run) error {
 
 func (s *Runner) moveToStore(r *experiment.Run) error {
 	t := r.Spec.Test
-	dir, err := harness.NewDir(s.Store, fmt.Sprintf("%s-seed-%d", t.Name, t.Seed), time.Now())
+	dir, err := harness.NewDir(s.ResultsDir, fmt.Sprintf("%s-seed-%d", t.Name, t.Seed), time.Now())
 	if err != nil {
 		return err
 	}

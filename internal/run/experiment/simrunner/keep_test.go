@@ -15,7 +15,7 @@ import (
 
 func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
 	judge := func(context.Context, harness.Dir) (harness.Result, error) { return harness.Result{}, nil }
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}}}
+	s := &Runner{Options: Options{Options: experiment.Options{ResultsDir: t.TempDir(), Check: judge}}}
 
 	for seed, overstays := range []bool{false, true} {
 		dir := harness.Dir(t.TempDir())
@@ -28,7 +28,7 @@ func TestARunThatOverstayedDoesNotBecomeTheLatest(t *testing.T) {
 		require.True(t, r.IsKept())
 	}
 
-	latest, err := harness.Dir(filepath.Join(s.Store, "latest")).ReadTest()
+	latest, err := harness.Dir(filepath.Join(s.ResultsDir, "latest")).ReadTest()
 	require.NoError(t, err)
 	require.Zero(t, latest.Seed)
 }
@@ -41,7 +41,7 @@ func TestAnInterruptedRunCountsOnlyWithAViolation(t *testing.T) {
 	judge := func(ctx context.Context, _ harness.Dir) (harness.Result, error) {
 		return harness.Result{Checks: checker.Verdict{Status: status}}, ctx.Err()
 	}
-	s := &Runner{Options: Options{Options: experiment.Options{Store: t.TempDir(), Check: judge}, ChecksInterruptedRuns: true}}
+	s := &Runner{Options: Options{Options: experiment.Options{ResultsDir: t.TempDir(), Check: judge}, ChecksInterruptedRuns: true}}
 	dir := harness.Dir(t.TempDir())
 	r := &experiment.Run{Spec: experiment.Spec{Test: harness.Test{Name: "store"}}, Dir: dir, Temporary: dir}
 	require.NoError(t, dir.WriteTest(record.Record{Test: r.Spec.Test}))

@@ -50,7 +50,7 @@ func (s *Runner) buildReal(ctx context.Context, t harness.Test, occasion string)
 		return errmark.Mark(fmt.Errorf("the store would listen on port %d of this machine, which Senkei did not assign. "+
 			"To run it all the same, use --runtime local", port), errNotIsolated)
 	}
-	if cluster.SharesLocalhost(s.system.Unconfigured(record.Virtual)) {
+	if cluster.SharesLocalhost(s.system.Unconfigured(record.GoSim)) {
 		err := errors.New("the nodes may use fixed ports of this machine. To run them all the same, use --runtime local")
 		return errmark.Mark(err, errNotIsolated)
 	}

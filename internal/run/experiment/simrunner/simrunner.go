@@ -53,7 +53,7 @@ func New(ctx context.Context, sys systems.System, t harness.Test, o Options) (*R
 	var build *launch.Build
 	var err error
 	switch {
-	case t.Runtime == record.Simulated:
+	case t.Runtime == record.MachineSim:
 		build, err = launch.NewEmptyBuild()
 	case o.Cover:
 		build, err = launch.NewCoverBuild(ctx, sys)

@@ -17,7 +17,7 @@ func (s Single) Run(ctx context.Context, spec experiment.Spec, observer experime
 	if err := s.build.CheckFunctions(spec.Faults); err != nil {
 		return nil, err
 	}
-	run, err := s.NewRunInStore(spec)
+	run, err := s.NewRunInResults(spec)
 	if err != nil {
 		return nil, err
 	}
