@@ -70,9 +70,11 @@ func Text(file []byte) ([]byte, error) {
 
 var plainNewlines = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// misplacedNoBreakSpace matches a no-break space in the indentation of a line, or after its key. Text from a web page
-// often has them, and the parser's errors would not show what is wrong.
-var misplacedNoBreakSpace = regexp.MustCompile(`(?m)^[ -]*(\{?[\w-]+: *)?\x{a0}`)
+// misplacedNoBreakSpace matches a no-break space where YAML's syntax needs a plain one: in the indentation, or before or
+// after a value. Text from a web page often has them. The parser would fail without saying why, or silently take the space
+// for a part of the value.
+var misplacedNoBreakSpace = regexp.MustCompile(
+	`(?m)(^[ -]*|[:,{\[] *)[\x{a0}\x{2007}\x{202f}]|[\x{a0}\x{2007}\x{202f}] *([#}\]]|$)`)
 
 // hasContent reports whether text holds anything but blank lines, comments and document markers.
 func hasContent(text []byte) bool {

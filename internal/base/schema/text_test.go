@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -24,8 +25,17 @@ func TestTextAcceptsEditorEncodings(t *testing.T) {
 	}
 }
 
-func TestNoBreakSpacesStayInsideValues(t *testing.T) {
-	const file = "a:\n  - b\u00a0c\n  - \"d,\u00a0e\" # f:\u00a0g\n"
+func TestANoBreakSpaceBesideAValueIsRefused(t *testing.T) {
+	for _, line := range []string{`b: [c,_"d"]`, "b: [_c]", "b: [c_]", "b: {c: d_}", "b: c_# d", "b: c_", "b: c_ ", "_b: c"} {
+		for _, space := range []string{"\u00a0", "\u2007", "\u202f"} {
+			_, err := Text([]byte("a: a\n" + strings.ReplaceAll(line, "_", space) + "\n"))
+			require.ErrorContains(t, err, "line 2 has a no-break space", line)
+		}
+	}
+}
+
+func TestANoBreakSpaceWithinAValueStays(t *testing.T) {
+	const file = "a:\n  - b\u00a0c  \n  - \"d\u00a0: e\"\n"
 	text, err := Text([]byte(file))
 	require.NoError(t, err)
 	require.Equal(t, file, string(text))
