@@ -27,7 +27,13 @@ func migrateCommand(text string) string {
 		return text
 	}
 
-	subcommand, args := words[start], slices.Clone(words[start+1:])
+	// The words after "--" belong to the user's program.
+	end := len(words)
+	if i := slices.Index(words[start+1:], "--"); i >= 0 {
+		end = start + 1 + i
+	}
+
+	subcommand, args := words[start], slices.Clone(words[start+1:end])
 	for i, arg := range args {
 		name, _, _ := strings.Cut(arg, "=")
 		if current, ok := formerFlags[subcommand][name]; ok {
@@ -39,7 +45,7 @@ func migrateCommand(text string) string {
 	}
 	args = migrateRuntime(subcommand, args)
 
-	migrated := slices.Concat(words[:start], []string{subcommand}, args)
+	migrated := slices.Concat(words[:start], []string{subcommand}, args, words[end:])
 	if slices.Equal(migrated, words) {
 		return text
 	}

@@ -63,6 +63,7 @@ func TestStoredCommandsGetTheCurrentSpelling(t *testing.T) {
 		"cd 'a b' && senkei sim --stop-at-first":              "cd 'a b' && senkei sim --fail-fast",
 		"senkei hunt --time 1m":                               "senkei hunt --budget 1m",
 		"senkei run --set 'args=x --store y'":                 "senkei run --set 'args=x --store y'",
+		"senkei maelstrom test --store a -- kv --store b":     "senkei maelstrom test --results a -- kv --store b",
 		"go test  -run TestStore --store x":                   "go test  -run TestStore --store x",
 	} {
 		require.Equal(t, want, migrateCommand(stored))
