@@ -33,7 +33,7 @@ func (s StoredTest) Migrate() Record {
 		t.RulesVersion = s.inferRulesVersion()
 	}
 
-	t.Replay = migrateCommand(t.Replay)
+	t.Replay = MigrateCommand(t.Replay)
 	t.migrateTexts()
 	t.migrateNotes()
 	return t

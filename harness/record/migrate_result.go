@@ -18,7 +18,7 @@ const storedHistoryBytesMax = 16 << 20
 // migrateResult brings the stored result of the run in d into its current form.
 func (d Dir) migrateResult(r *Result) {
 	t, _ := d.ReadTest() // a result can be shown without its test
-	r.Replay = migrateCommand(r.Replay)
+	r.Replay = MigrateCommand(r.Replay)
 
 	// The notes were stored only with their checks, and the remarks were not marked.
 	if r.Notes == nil {

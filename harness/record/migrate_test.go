@@ -66,6 +66,6 @@ func TestStoredCommandsGetTheCurrentSpelling(t *testing.T) {
 		"senkei maelstrom test --store a -- kv --store b":     "senkei maelstrom test --results a -- kv --store b",
 		"go test  -run TestStore --store x":                   "go test  -run TestStore --store x",
 	} {
-		require.Equal(t, want, migrateCommand(stored))
+		require.Equal(t, want, MigrateCommand(stored))
 	}
 }

@@ -130,6 +130,15 @@ func TestANodesFileIsNeverAPage(t *testing.T) {
 	}
 }
 
+func TestAnOldRunShowsACommandThatWorks(t *testing.T) {
+	dir, server := store(t)
+	const result = `{"verdict":"valid","replay":"senkei run --replay a/one","checks":{"status":"valid"}}`
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "a/one/result.json"), []byte(result), 0o644))
+
+	_, page := get(t, server, "/run/a/one")
+	require.Contains(t, page, "senkei replay a/one")
+}
+
 func TestUnjudgedRunShowsCounts(t *testing.T) {
 	dir, server := store(t)
 	died := harness.Test{Name: "four", System: "node", Workload: "set", Started: time.Unix(4000, 0)}

@@ -164,15 +164,18 @@ func (s *Store) stamp(name string) fileStamp {
 // readRun parses test.json and result.json. State stays empty if the run has no verdict.
 func (s *Store) readRun(name string) (Run, error) {
 	r := Run{Path: name}
-	if err := s.readJSON(name+"/test.json", &r.Test); err != nil {
+	var stored record.StoredTest
+	if err := s.readJSON(name+"/test.json", &stored); err != nil {
 		return r, err
 	}
+	r.Test = stored.Migrate()
 	if r.Test.Workload == "" {
 		return r, fs.ErrNotExist // another program's test.json
 	}
 	if err := s.readJSON(name+"/result.json", &r.Result); err == nil && slices.Contains(States[:3], r.Result.Verdict) {
 		r.State = r.Result.Verdict
 	}
+	r.Result.Replay = record.MigrateCommand(r.Result.Replay)
 	return r, nil
 }
 
