@@ -68,8 +68,15 @@ func TestASimulatedStoreServesAfterExtremeFaults(t *testing.T) {
 			schedule := filepath.Join(t.TempDir(), "schedule.yaml")
 			require.NoError(t, os.WriteFile(schedule, []byte(text), 0o600))
 
-			result := storetest.RunFlags(t, nil, "--system="+sys.Name, "--runtime="+runtime, "--schedule="+schedule,
-				"--nodes=3", "--clients=3", "--rate=10", fmt.Sprintf("--time=%ds", seconds), "--seed=1")
+			flags := []string{
+				"--system=" + sys.Name, "--runtime=sim", "--schedule=" + schedule,
+				"--nodes=3", "--clients=3", "--rate=10", fmt.Sprintf("--time=%ds", seconds), "--seed=1",
+			}
+			if runtime == record.GoSim {
+				flags = append(flags, "--whole-program")
+			}
+
+			result := storetest.RunFlags(t, nil, flags...)
 			for _, missed := range result.Missed {
 				assert.Contains(t, missed, "number 1000000", "only the millionth disk call may fail to come")
 			}
