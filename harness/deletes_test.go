@@ -11,7 +11,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/cluster"
-	"senkei/harness/report"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/errmark"
 	"senkei/internal/base/exchange"
@@ -117,7 +117,7 @@ func TestUnaskedDeletesCountOnlyIfTheyAreBroken(t *testing.T) {
 			}
 
 			require.Equal(t, "valid", r.Verdict, r.Reason)
-			isListed := slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == "deletes" })
+			isListed := slices.ContainsFunc(r.NotTested, func(o record.Omission) bool { return o.Name == "deletes" })
 			require.Equal(t, c.want == untested, isListed)
 			require.Less(t, time.Duration(r.Duration), 30*time.Second, "the run does not wait for a deleted key")
 		})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"senkei/harness/report"
+	"senkei/harness/record"
 )
 
 func TestASnapshotCountsAsTestedIfAFollowerLoggedIt(t *testing.T) {
@@ -23,7 +23,7 @@ func TestASnapshotCountsAsTestedIfAFollowerLoggedIt(t *testing.T) {
 		test, err := dir.ReadTest()
 		require.NoError(t, err)
 
-		isListed := slices.ContainsFunc(test.NotTested, func(o report.Omission) bool { return o.Name == "snapshots" })
+		isListed := slices.ContainsFunc(test.NotTested, func(o record.Omission) bool { return o.Name == "snapshots" })
 		require.Equal(t, want, !isListed, line)
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/report"
-
 	"github.com/spf13/cobra"
 
 	"senkei/cmd/senkei/internal/cli"
@@ -117,7 +115,7 @@ func nextTest(cmd *cobra.Command, t record.Record) string {
 		}
 	}
 
-	needed := report.SearchFlags(t.NotTested)
+	needed := record.SearchFlags(t.NotTested)
 	if traits.Of(t.Runtime).VirtualClock {
 		shared := cli.GivenFlags(cmd, "--set", "--node-arg", "--bug", "--skip", "--disk", "--workload", "--schedule", "--results")
 		sweep := cmdline.Senkei("sim").Flag("system", t.System).Args(shared...).Args(needed...)

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"senkei/harness/report"
-
 	"senkei/checker"
 	"senkei/checker/replicas"
 	"senkei/harness/cluster"
@@ -159,7 +157,7 @@ func (r Result) Warnings() []string {
 
 // SearchWarnings is [Result.Warnings] for one run of many. It adds the omissions that no other run makes up for.
 func (r Result) SearchWarnings() []string {
-	return append(r.Warnings(), report.SearchNotes(r.NotTested)...)
+	return append(r.Warnings(), SearchNotes(r.NotTested)...)
 }
 
 // TypedNotes returns the run's notes with their kinds. These are t.NoteKinds, unless only the lists of texts were written,

@@ -6,7 +6,6 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/record/recovery"
-	"senkei/harness/report"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
@@ -59,11 +58,11 @@ type Outcome struct {
 	// Played lists the scenes that were played to their end, with every fault in force.
 	Played scenes.Names `json:"played,omitempty"`
 	// Situations says which of the situations that Raft has rules for were seen. It is empty if the run looked for none.
-	Situations []report.Situation `json:"situations,omitempty"`
+	Situations []Situation `json:"situations,omitempty"`
 	// Failover is set if the other nodes were seen to take over while a fault held their leader.
 	Failover bool `json:"failover,omitempty"`
 	// NotTested lists the run's omissions, the gravest first. It is empty in files written by older versions.
-	NotTested []report.Omission `json:"not_tested,omitempty"`
+	NotTested []Omission `json:"not_tested,omitempty"`
 	// Untested holds the warnings that older versions wrote in place of NotTested.
 	Untested []string `json:"untested,omitempty"`
 	// Repeated holds the start times, in nanoseconds, of the operations that a client repeated at a second node. The

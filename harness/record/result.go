@@ -8,7 +8,6 @@ import (
 	"senkei/harness/record/facts"
 	"senkei/harness/record/recovery"
 	"senkei/harness/record/signature"
-	"senkei/harness/report"
 	"senkei/history"
 )
 
@@ -31,7 +30,7 @@ type Result struct {
 	// Facts is set if the run is invalid, or a node failed. Earlier releases stored none: judge their runs again.
 	Facts *facts.Facts `json:"facts,omitempty"`
 	// Figures holds the measurements by which the run is graded, apart from its verdict.
-	Figures []report.Figure `json:"figures,omitempty"`
+	Figures []Figure `json:"figures,omitempty"`
 	// BrokenKeys lists the keys that violate the workload's property or the store's promised consistency
 	// model.
 	BrokenKeys []string       `json:"broken_keys,omitempty"`
@@ -46,11 +45,11 @@ type Result struct {
 	// Fired is [Outcome.Fired].
 	Fired []int `json:"-"`
 	// Situations says which of the situations that Raft has rules for were seen; see Outcome.Situations.
-	Situations []report.Situation `json:"situations,omitempty"`
+	Situations []Situation `json:"situations,omitempty"`
 	// Failover is [Outcome.Failover].
 	Failover bool `json:"-"`
 	// NotTested lists the omissions of a valid run, the gravest first.
-	NotTested []report.Omission `json:"not_tested,omitempty"`
+	NotTested []Omission `json:"not_tested,omitempty"`
 	// The number of leader changes. The first election does not count.
 	Leaders int `json:"leader_changes"`
 	// The numbers of snapshot installs and membership changes that status polls saw on the nodes.
@@ -115,4 +114,11 @@ func NotesOf(v checker.Verdict) (notes []string) {
 		}
 	}
 	return notes
+}
+
+// Figure is a measurement by which a run is graded.
+type Figure struct {
+	Name   string `json:"name"`             // such as "Messages per operation"
+	Value  string `json:"value"`            // with its unit
+	Remark string `json:"remark,omitempty"` // how to read the value
 }

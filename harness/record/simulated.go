@@ -4,7 +4,6 @@ import (
 	"io"
 
 	"senkei/harness/record/rundir"
-	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/output"
 	"senkei/nemesis"
@@ -15,7 +14,7 @@ type SimulatedRun struct {
 	Test     Record
 	History  history.History
 	Schedule nemesis.Schedule // the faults as applied
-	Trace    *report.Trace    // the messages exchanged; may be nil
+	Trace    *Trace           // the messages exchanged; may be nil
 }
 
 // Write saves the run in dir, in the same layout as Run.

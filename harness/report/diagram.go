@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 )
 
@@ -42,7 +43,7 @@ type diagramData struct {
 	Rows  []rowData `json:"rows"`
 	Count int       `json:"count"`
 
-	Opening bool `json:"opening"` // see Trace.Opening
+	Opening bool `json:"opening"` // see [record.Trace.Opening]
 	// Columns holds the trace events, stored one field at a time: all times, then all senders, and so on (see
 	// traceColumns). The numbers are encoded as unsigned LEB128, compressed with zlib, and then encoded in
 	// base64.
@@ -83,7 +84,7 @@ func newDiagram(r Report, c clock, m *highlights) *diagram {
 	d := &diagram{Has: map[string]bool{}, data: diagramData{Opening: t.Opening}}
 	kept := d.fit(t, rowOf, all[max(len(all)-maxTraced, 0):])
 	d.Note = d.describe(t, kept)
-	processes := t.activeProcesses(r.History.Ops, c, d.data.From, d.data.To)
+	processes := activeProcesses(t, r.History.Ops, c, d.data.From, d.data.To)
 	for _, row := range rows {
 		d.data.Rows = append(d.data.Rows, rowData{Name: row.name(), Client: row.node == "", Processes: processes[row]})
 	}
@@ -110,7 +111,7 @@ func (d *diagram) HasRaft() bool { return d.Has["election"] || d.Has["replicatio
 
 // fit encodes the trace events into d.data, dropping the oldest until the size is at most traceBytes. It
 // returns the events that it kept.
-func (d *diagram) fit(t *Trace, rowOf map[party]int, all []traceEvent) []traceEvent {
+func (d *diagram) fit(t *record.Trace, rowOf map[party]int, all []traceEvent) []traceEvent {
 	kept := all
 	shrinkToFit(len(all), traceBytes, func(n int) int {
 		kept = all[len(all)-n:]
@@ -126,7 +127,7 @@ func (d *diagram) fit(t *Trace, rowOf map[party]int, all []traceEvent) []traceEv
 // The axis starts at the first of the given events, or at t.From if there are none. It normally ends at t.To.
 // If the trace states no range (t.From and t.To are both zero), it ends at the last event or message arrival
 // instead.
-func (d *diagram) setRange(t *Trace, all []traceEvent) {
+func (d *diagram) setRange(t *record.Trace, all []traceEvent) {
 	d.data.From, d.data.To = micros(t.From), micros(t.To)
 	if len(all) > 0 {
 		d.data.From = all[0].at
@@ -200,7 +201,7 @@ func (e traceEvent) flags() uint64 {
 }
 
 // describe says how many of the messages are drawn, or returns "" if all are.
-func (d *diagram) describe(t *Trace, kept []traceEvent) string {
+func (d *diagram) describe(t *record.Trace, kept []traceEvent) string {
 	shown, all := 0, len(t.Messages)+t.Dropped
 	for _, e := range kept {
 		if e.to >= 0 {

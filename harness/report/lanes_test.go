@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"senkei/checker"
+	"senkei/harness/record"
 	recorded "senkei/harness/record/facts"
 	"senkei/history"
 )
@@ -293,7 +294,7 @@ func TestTheHeaderOfASimulationReachesItsFailure(t *testing.T) {
 
 func TestTheLaneOfTheNodeThatBrokeARuleIsMarked(t *testing.T) {
 	r := runOf([]history.FaultInterval{aimed("pause", `["n1"]`, 1, 2)}, answer("n2", history.OK, 3, 3))
-	r.Verdict, r.Trace = checker.Verdict{Status: checker.Invalid, Summary: "n2 voted twice"}, &Trace{}
+	r.Verdict, r.Trace = checker.Verdict{Status: checker.Invalid, Summary: "n2 voted twice"}, &record.Trace{}
 	require.NotContains(t, newPage(r).Failure.Omitted, "✕")
 
 	r.Trace.Mark("n2", seconds(3), "n2 voted twice")

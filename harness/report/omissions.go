@@ -1,38 +1,11 @@
 package report
 
 import (
-	"fmt"
 	"strings"
 
-	"senkei/history"
-
+	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 )
-
-// Omission is something that a run did not test.
-//
-// Omissions are stored in test.json and result.json, so the JSON names must not change (see docs/compatibility.md).
-type Omission struct {
-	Name    string `json:"name"`    // such as "power-cuts"
-	Summary string `json:"summary"` // a few words for a list
-	Remedy
-}
-
-// The names of the omissions that readers of a result look for.
-const (
-	FailoverOmission   = "failover"
-	DeletesOmission    = "deletes"
-	operationsOmission = "operations"
-)
-
-// Remedy says how to test an [Omission].
-type Remedy struct {
-	Advice string `json:"remedy"` // whole sentences, with code in backticks
-	// Flags holds the flags of "senkei run" that follow the advice, if flags can. Each is one word, such as "--time=2m".
-	Flags []string `json:"flags,omitempty"`
-	// Recommended is set if the run with those flags should come before a wider search, such as a hunt.
-	Recommended bool `json:"recommended,omitempty"`
-}
 
 // omissionsWidth limits the length of an omission's summary, which may come from a stored file.
 const omissionsWidth = 100
@@ -44,24 +17,26 @@ var plainWords = strings.NewReplacer(
 	"replicas", "agreement of the replicas",
 )
 
-// title returns the summary as the line "Not tested" and the report's table show it.
-func (o Omission) title() string { return clip(plainWords.Replace(o.Summary), omissionsWidth) }
+// omissionTitle returns the summary as the line "Not tested" and the report's table show it.
+func omissionTitle(o record.Omission) string {
+	return clip(plainWords.Replace(o.Summary), omissionsWidth)
+}
 
 // SummarizeOmissions returns one line, such as "Not tested: failover, snapshots", or "" if there are none. It names every
 // omission of a run, because any of them may hide the store's worst bug.
-func SummarizeOmissions(all []Omission) (line string) {
+func SummarizeOmissions(all []record.Omission) (line string) {
 	if len(all) == 0 {
 		return ""
 	}
 
 	var titles []string
 	for _, o := range all {
-		titles = append(titles, o.title())
+		titles = append(titles, omissionTitle(o))
 	}
 	return "Not tested: " + textfmt.JoinFirst(titles, maxNotes)
 }
 
-// omissionRow is an [Omission] as the page shows it.
+// omissionRow is an [record.Omission] as the page shows it.
 type omissionRow struct {
 	Summary string
 	Advice  []adviceSpan
@@ -72,45 +47,13 @@ type adviceSpan struct {
 	IsCode bool
 }
 
-func omissionRows(all []Omission) (rows []omissionRow) {
+func omissionRows(all []record.Omission) (rows []omissionRow) {
 	for _, o := range all[:min(len(all), maxNotes)] {
-		row := omissionRow{Summary: o.title()}
+		row := omissionRow{Summary: omissionTitle(o)}
 		for i, text := range strings.Split(clip(o.Advice, sentenceRunes), "`") {
 			row.Advice = append(row.Advice, adviceSpan{text, i%2 == 1})
 		}
 		rows = append(rows, row)
 	}
 	return rows
-}
-
-// LackingOperations returns the omission of the workload's operations that the store lacks, if there are any.
-func LackingOperations(lacking []history.Func) []Omission {
-	if len(lacking) == 0 {
-		return nil
-	}
-	names := textfmt.Enumerate(lacking)
-	remedy := Remedy{Advice: fmt.Sprintf("If the store has %s, describe that under `objects`.", names)}
-	return []Omission{{Name: operationsOmission, Summary: names, Remedy: remedy}}
-}
-
-// SearchNotes returns a note on each omission that all runs of a search share. The runs make up for each other's
-// remaining omissions.
-func SearchNotes(all []Omission) (notes []string) {
-	for _, o := range all {
-		if o.Name == operationsOmission {
-			notes = append(notes, fmt.Sprintf("Not tested: %s. %s", o.Summary, o.Advice))
-		}
-	}
-	return notes
-}
-
-// SearchFlags returns the flags that a search needs after a run with these omissions. A search picks among all described
-// workloads, so it would spend many of its runs on deletes that this one has found to be untestable.
-func SearchFlags(all []Omission) []string {
-	for _, o := range all {
-		if o.Name == DeletesOmission {
-			return o.Flags
-		}
-	}
-	return nil
 }

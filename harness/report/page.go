@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"senkei/checker"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 )
@@ -68,7 +69,7 @@ type page struct {
 	Promise      string
 	Judged       string
 	Weaker       *weakerModels
-	Figures      []Figure
+	Figures      []record.Figure
 	Trace        *diagram
 	Empty        bool   // there is nothing to draw
 	Located      bool   // the violation is in the drawing
@@ -87,7 +88,7 @@ type page struct {
 	Leaders      []leaderRow
 	LeadNote     string
 	Expected     []verdictRow
-	Situations   []Situation
+	Situations   []record.Situation
 	NotTested    string
 	Omissions    []omissionRow
 	Availability *availability
@@ -225,7 +226,9 @@ func newPage(r Report) *page {
 		p.Paste = Markdown(r)
 	}
 	for _, f := range r.Figures[:min(len(r.Figures), maxNotes)] {
-		p.Figures = append(p.Figures, Figure{clip(f.Name, nameRunes), clip(f.Value, nameRunes), clip(f.Remark, errorRunes)})
+		p.Figures = append(p.Figures, record.Figure{
+			Name: clip(f.Name, nameRunes), Value: clip(f.Value, nameRunes), Remark: clip(f.Remark, errorRunes),
+		})
 	}
 	p.describeRun(r, sum)
 	p.data = pageData{End: c.end, Timed: c.timed, Measures: sum.measures.read(), Styles: stripeStyles}

@@ -3,6 +3,7 @@ package report
 import (
 	"slices"
 
+	"senkei/harness/record"
 	"senkei/history"
 )
 
@@ -13,14 +14,14 @@ import (
 const maxOwners = 10_000
 
 // activeProcesses finds the processes that ran an operation during [from, to], and groups them by client.
-func (t *Trace) activeProcesses(ops []history.Op, c clock, from, to int64) map[party][]int {
+func activeProcesses(t *record.Trace, ops []history.Op, c clock, from, to int64) map[party][]int {
 	processes := map[party][]int{}
 	seen := map[history.Process]bool{}
 	for i := len(ops) - 1; i >= 0 && len(seen) < maxOwners; i-- {
 		begin, end := c.op(ops[i])
 		if p := ops[i].Process; !seen[p] && begin <= to && end >= from {
 			seen[p] = true
-			client := t.party("", p)
+			client := partyOf(t, "", p)
 			processes[client] = append(processes[client], int(p))
 		}
 	}
@@ -37,14 +38,14 @@ type participation struct {
 }
 
 // newParticipants groups the highlighted operations by client.
-func newParticipants(m *highlights, c clock, t *Trace) participants {
+func newParticipants(m *highlights, c clock, t *record.Trace) participants {
 	if m == nil || !c.timed {
 		return nil
 	}
 	all, involved := participants{}, m.involved()
 	for _, op := range append(slices.Clone(m.ops), m.culprit) {
 		from, to := c.op(op)
-		client := t.party("", op.Process)
+		client := partyOf(t, "", op.Process)
 		all[client] = append(all[client], participation{from, to, involved[op.ID]})
 	}
 	return all

@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
 	recorded "senkei/harness/record/facts"
 	"senkei/history"
@@ -62,9 +63,9 @@ type Report struct {
 	// Expectations holds the verdicts on the expectations that the fault schedule states. Each has a Reason.
 	Expectations []checker.Verdict
 	// Situations says what the run has tested. It may be empty.
-	Situations []Situation
+	Situations []record.Situation
 	// NotTested says what it has not. It may be empty.
-	NotTested []Omission
+	NotTested []record.Omission
 	History   history.History
 	// If History.Ops is only a sample, set All to iterate over every operation of the run, grouped by key.
 	// Otherwise leave it nil. The page draws History.Ops, but takes its counts and latencies from All.
@@ -84,7 +85,7 @@ type Report struct {
 	// Diagnosis is the result of "senkei why", or nil.
 	Diagnosis *diagnosis.Diagnosis
 	// Trace is nil if no messages were traced.
-	Trace     *Trace
+	Trace     *record.Trace
 	Notes     []string // warnings for the reader, such as a fault that could not be injected
 	Alongside []string // names of files next to the page, which it links to
 
@@ -94,7 +95,7 @@ type Report struct {
 	Evidence []string
 
 	// Figures are shown right below a valid verdict, and below the explanation of any other.
-	Figures []Figure
+	Figures []record.Figure
 	// FuncNames replaces the names of the operations, for a system whose users know them by other names.
 	FuncNames map[history.Func]string
 }
@@ -103,13 +104,6 @@ type Report struct {
 type NodePeriod struct {
 	Node     history.NodeID
 	From, To time.Duration
-}
-
-// Figure is a measurement by which a run is graded.
-type Figure struct {
-	Name   string `json:"name"`             // such as "Messages per operation"
-	Value  string `json:"value"`            // with its unit
-	Remark string `json:"remark,omitempty"` // how to read the value
 }
 
 // Mark appears near the beginning of every page. It lets Senkei recognize its own earlier output, which is

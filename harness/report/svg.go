@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/record"
 	"senkei/history"
 )
 
@@ -29,7 +30,7 @@ const brokenColour = "#c4122f"
 // Drawing renders a trace as a standalone SVG, for pages without scripts. Time runs downwards, and each
 // client and node has a column. Sends and arrivals are evenly spaced, so that events close in time stay
 // legible. Pre-votes and heartbeats are omitted.
-func Drawing(nodes []history.NodeID, t *Trace) string {
+func Drawing(nodes []history.NodeID, t *record.Trace) string {
 	// Each client and node gets a column, in the same order as the rows of the HTML report's diagram.
 	d := drawing{columns: drawnRows(t, nodes, nil)}
 	columnOf := map[party]int{}
@@ -144,11 +145,11 @@ func (d *drawing) events() {
 // A violation gets a ✗ beside its dot. Its text goes below the diagram, where there is more room.
 func (d *drawing) localEvent(e endpoint, dotX, dotY int) {
 	colour := familyColours[otherFamily]
-	if slices.Contains([]string{"crash", "power", "pause", "fault", violationMoment}, e.Kind) {
+	if slices.Contains([]string{"crash", "power", "pause", "fault", record.ViolationMoment}, e.Kind) {
 		colour = brokenColour
 	}
 	d.printf(`<circle cx="%d" cy="%d" r="4" fill="%s"/>`, dotX, dotY, colour)
-	if e.Kind == violationMoment {
+	if e.Kind == record.ViolationMoment {
 		d.text(dotX+8, dotY+3, "start", colour, "✗")
 		d.text(timeWidth, y(len(d.ends))+14, "start", colour, "✗ "+d.columns[e.row].name()+": "+clip(e.Text, 200))
 		return

@@ -13,6 +13,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/dev/browsertest"
 	"senkei/internal/dev/testlevel"
@@ -76,7 +77,7 @@ func (t *tab) pointed() []string {
 }
 
 // lossesOf counts the messages of a trace, and those that were lost.
-func lossesOf(t *Trace) (all, lost int) {
+func lossesOf(t *record.Trace) (all, lost int) {
 	for _, m := range t.Messages {
 		if m.Lost != "" {
 			lost++

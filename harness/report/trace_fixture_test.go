@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"senkei/checker"
+	"senkei/harness/record"
 	"senkei/history"
 )
 
 // tracer builds a trace step by step, with times in milliseconds.
 type tracer struct {
-	trace   Trace
+	trace   record.Trace
 	clients int
 	nodes   []history.NodeID
 	cut     map[[2]int]string // links that drop messages, with the reason
@@ -43,7 +44,7 @@ func (t *tracer) on(row int) history.NodeID {
 func (t *tracer) rows() map[party]int {
 	rows := map[party]int{}
 	for row := range t.clients + len(t.nodes) {
-		rows[t.trace.party(t.on(row), history.Process(row))] = row
+		rows[partyOf(&t.trace, t.on(row), history.Process(row))] = row
 	}
 	return rows
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/record"
 	"senkei/history"
 )
 
@@ -33,11 +34,11 @@ const (
 
 // drawnRows returns the diagram's rows: one for each node, and one for each client that sends a request in
 // the shown range. If there are too many clients, it prefers the clients involved in the violation.
-func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party {
+func drawnRows(t *record.Trace, nodes []history.NodeID, involved participants) []party {
 	asks := map[party]bool{}
 	for _, m := range t.Messages {
-		if m.From == "" && t.shows(m.At) {
-			asks[t.party(m.From, m.Process)] = true
+		if m.From == "" && t.Shows(m.At) {
+			asks[partyOf(t, m.From, m.Process)] = true
 		}
 	}
 	byNumber := func(a, b party) int { return cmp.Compare(a.client, b.client) }
@@ -53,7 +54,7 @@ func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party 
 	// The diagram normally has the clients' rows above the nodes' rows. But if a node broke an invariant and no
 	// client is involved, the nodes matter most, so put their rows first.
 	if len(involved) == 0 && slices.ContainsFunc(t.Moments, func(m history.TraceEvent) bool {
-		return m.Kind == violationMoment
+		return m.Kind == record.ViolationMoment
 	}) {
 		return append(parties, rows...)
 	}
@@ -62,7 +63,7 @@ func drawnRows(t *Trace, nodes []history.NodeID, involved participants) []party 
 
 // traceEventsOf returns the events that the message diagram shows, sorted by time. At equal times, an event
 // within one node, such as a crash, comes before a message.
-func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []traceEvent {
+func traceEventsOf(t *record.Trace, rowOf map[party]int, involved participants) []traceEvent {
 	type link struct {
 		from, to party
 		kind     string
@@ -73,13 +74,13 @@ func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []trace
 	events := slices.Concat(t.Moments, t.Messages)
 	slices.SortStableFunc(events, func(a, b history.TraceEvent) int { return cmp.Compare(a.At, b.At) })
 	for _, event := range events {
-		from, to := t.party(event.From, event.Process), t.party(event.To, event.Process)
+		from, to := partyOf(t, event.From, event.Process), partyOf(t, event.To, event.Process)
 		l, s := link{from, to, event.Kind}, said{event.Text, event.Lost}
 		last, spoke := before[l]
 		before[l] = s
 		row, drawn := rowOf[from]
 		receiver, heard := rowOf[to]
-		if !drawn || !heard || !t.shows(event.At) {
+		if !drawn || !heard || !t.Shows(event.At) {
 			continue
 		}
 		e := traceEvent{TraceEvent: event, at: micros(event.At), row: row, to: receiver}
@@ -93,7 +94,7 @@ func traceEventsOf(t *Trace, rowOf map[party]int, involved participants) []trace
 			e.family, e.involved = familyOf(event.Kind), involved.messageInvolvement(from, e.at, to, end)
 			betweenNodes := from.node != "" && to.node != ""
 			e.repeat = betweenNodes && spoke && last == s
-		case event.Kind == violationMoment:
+		case event.Kind == record.ViolationMoment:
 			e.to, e.involved = -1, isCulprit
 		default:
 			e.to = -1
@@ -130,7 +131,7 @@ var (
 
 // spansOf returns the spans that overlap the interval [from, to], clipped to that interval. If there are more
 // than maxSpans, it keeps the latest.
-func spansOf(t *Trace, rowOf map[party]int, from, to int64) []span {
+func spansOf(t *record.Trace, rowOf map[party]int, from, to int64) []span {
 	type state struct {
 		row  int
 		kind string

@@ -111,7 +111,7 @@ func (v *viewBuilder) isInvolved(n history.NodeID) bool {
 
 // isFaulty reports whether n broke a rule of the simulator. A drawing of operations is about them, and marks no node.
 func (v *viewBuilder) isFaulty(n history.NodeID) bool {
-	return n != "" && len(v.ops) == 0 && n == v.report.Trace.markedNode()
+	return n != "" && len(v.ops) == 0 && n == v.report.Trace.MarkedNode()
 }
 
 // selectLanes leaves out the lanes of a large cluster on which nothing happens, and then those of further bystanders.

@@ -16,7 +16,6 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
 	"senkei/harness/record/rundir"
-	"senkei/harness/report"
 	"senkei/harness/runner/loop"
 	"senkei/history"
 	"senkei/internal/base/output"
@@ -232,7 +231,7 @@ func (r *run) saveOutcome(files runFiles, failure error) error {
 
 // messagesBefore returns the messages that led up to a broken invariant, with a mark at the moment when it
 // broke.
-func messagesBefore(b *cluster.Broken, t record.Test) *report.Trace {
+func messagesBefore(b *cluster.Broken, t record.Test) *record.Trace {
 	d := record.Messages(b.Trace, b.At, t)
 	first := slices.IndexFunc(d.Messages, func(m history.TraceEvent) bool { return m.At >= d.From })
 	first = max(first, 0)

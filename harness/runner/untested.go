@@ -5,8 +5,8 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record"
 	"senkei/harness/record/nodelog"
-	"senkei/harness/report"
 	"senkei/harness/runner/internal/untested"
 	"senkei/history"
 	"senkei/nemesis"
@@ -37,7 +37,7 @@ func (r *run) recordTested(p Parts) {
 }
 
 // listOmissions hands the run's settings and evidence to package untested.
-func (r *run) listOmissions(p Parts) []report.Omission {
+func (r *run) listOmissions(p Parts) []record.Omission {
 	t := r.test
 
 	// A remedy may use other faults than the run did. Only their names could make faultProfile fail.

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"syscall"
 
-	"senkei/harness/report"
-
 	"senkei/checker"
 	"senkei/checker/linearizable/secondopinion"
 	"senkei/checker/parallel"
@@ -162,7 +160,7 @@ func (rc *runChecker) write(ctx context.Context, checked *pipeline.Result, lim c
 	r.Notes = slices.Concat(r.Notes, t.ProblemNotes(r.Checks), t.Notes)
 	if r.Checks.Status == checker.Valid {
 		r.Notes = append(r.Notes, t.Untested...)
-		r.NotTested = slices.Concat(report.LackingOperations(t.Without), t.NotTested)
+		r.NotTested = slices.Concat(record.LackingOperations(t.Without), t.NotTested)
 	}
 	r.Notes = append(r.Notes, rc.descriptionHint(r.Checks, h)...)
 	r.Notes = append(r.Notes, rc.crashStopHint(r.Checks, h.Faults)...)

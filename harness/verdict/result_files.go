@@ -94,7 +94,7 @@ func (rc *runChecker) drawReport(w io.Writer, h *parallel.History, r record.Resu
 	}
 	content.Leaderships = leadershipPeriods(observed)
 	describeRestarts(rc.test, &content, observed)
-	content.Trace, err = rc.dir.Files().ReadTrace()
+	content.Trace, err = rc.dir.ReadTrace()
 	if err != nil {
 		return err
 	}

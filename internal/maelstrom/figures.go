@@ -9,7 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/checker/converge"
 	"senkei/harness/cluster"
-	"senkei/harness/report"
+	"senkei/harness/record"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/maelstrom/workload"
@@ -129,7 +129,7 @@ func (cr checkedRun) checkFigures(f figures) []checker.Verdict {
 }
 
 // gradedFigures returns the figures by which the Gossip Glomers challenges grade a run, for the top of the report.
-func (cr checkedRun) gradedFigures(f figures) []report.Figure {
+func (cr checkedRun) gradedFigures(f figures) []record.Figure {
 	if f.all.total() == 0 {
 		return nil
 	}
@@ -140,9 +140,9 @@ func (cr checkedRun) gradedFigures(f figures) []report.Figure {
 		}
 		return fmt.Sprintf(" Challenge 3d asks for under %s, and 3e for under %s.", d, e)
 	}
-	var all []report.Figure
+	var all []record.Figure
 	if messages := cr.record.Messages; messages.All().Sent > 0 {
-		all = append(all, report.Figure{
+		all = append(all, record.Figure{
 			Name: "Messages per operation", Value: fmt.Sprintf("%.2f", f.perOperation(messages.Servers.Sent)),
 			Remark: textfmt.Count(messages.Servers.Sent, "message") + " between servers." + goals("30", "20"),
 		})
@@ -152,19 +152,19 @@ func (cr checkedRun) gradedFigures(f figures) []report.Figure {
 			value := textfmt.Number(int(q.Millis)) + " ms"
 			switch q.Q {
 			case 0.5:
-				all = append(all, report.Figure{
+				all = append(all, record.Figure{
 					Name: "Median stable latency", Value: value,
 					Remark: "From a value's acknowledgement to the last read that missed it." + goals("400 ms", "1 s"),
 				})
 			case 1:
-				all = append(all, report.Figure{
+				all = append(all, record.Figure{
 					Name: "Maximum stable latency", Value: value,
 					Remark: "The same, for the slowest value." + goals("600 ms", "2 s"),
 				})
 			}
 		}
 	}
-	return append(all, report.Figure{
+	return append(all, record.Figure{
 		Name: "Availability", Value: fmt.Sprintf("%g %%", math.Floor(1000*f.all.okFraction())/10),
 		Remark: fmt.Sprintf("%s of %s succeeded.", textfmt.Number(f.all.ok), textfmt.Count(f.all.total(), "operation")),
 	})

@@ -10,7 +10,6 @@ import (
 
 	"senkei/checker"
 	"senkei/harness/record"
-	"senkei/harness/report"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/maelstrom/network"
@@ -105,7 +104,7 @@ func (cr checkedRun) saveTraceOf(s spread) error {
 //
 // The diagram labels each client with its number in the history (Op.Process), not with a network name like
 // "c3". Clients that are not in the history, such as the sender of "init", are left out with their messages.
-func (cr checkedRun) newTrace(entries []network.Entry, from, to time.Duration) *report.Trace {
+func (cr checkedRun) newTrace(entries []network.Entry, from, to time.Duration) *record.Trace {
 	var all history.Trace
 	for _, e := range entries {
 		event := history.TraceEvent{

@@ -10,7 +10,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
-	"senkei/harness/report"
+	"senkei/harness/record"
 	"senkei/nemesis"
 	"senkei/nemesis/schedulefile"
 )
@@ -29,7 +29,7 @@ func TestAFaultThatNobodySawIsNotTested(t *testing.T) {
 		return result
 	}
 	omitsDelays := func(r harness.Result) bool {
-		return slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == "delays" })
+		return slices.ContainsFunc(r.NotTested, func(o record.Omission) bool { return o.Name == "delays" })
 	}
 
 	hidden := play("n3", true)

@@ -10,7 +10,6 @@ import (
 	"os"
 
 	"senkei/harness/record/polling"
-	"senkei/harness/report"
 	"senkei/history"
 	"senkei/history/formats"
 	"senkei/internal/base/output"
@@ -72,9 +71,6 @@ func (d Dir) ReadSchedule(kinds nemesis.Table) (nemesis.Schedule, error) {
 func (d Dir) ReadObservations() ([]polling.Observation, error) {
 	return Optional(ReadFile(d.Observations(), polling.Decode))
 }
-
-// ReadTrace returns the message trace of a simulated run, or nil if the run has none.
-func (d Dir) ReadTrace() (*report.Trace, error) { return Optional(ReadJSON[*report.Trace](d.Trace())) }
 
 // A DamagedError means that a stored file is incomplete, malformed or unreadable. That is a flaw of the input, and no
 // failure of Senkei.

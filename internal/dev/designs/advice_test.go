@@ -18,7 +18,6 @@ import (
 
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/report"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/dev/testlevel"
 	"senkei/nemesis"
@@ -126,7 +125,7 @@ func testsMore(run record.Record, earlier []record.Record) bool {
 	}
 
 	for _, omitted := range earlier[0].NotTested {
-		hasName := func(o report.Omission) bool { return o.Name == omitted.Name }
+		hasName := func(o record.Omission) bool { return o.Name == omitted.Name }
 		if isNew(func(t record.Record) bool { return !slices.ContainsFunc(t.NotTested, hasName) }) {
 			return true
 		}

@@ -47,6 +47,11 @@ var prohibitions = []prohibition{
 		never: []string{"harness/verdict/"},
 	},
 	{
+		rule:  "a run and its files do not depend on how they are shown",
+		from:  []string{"harness/runner/", "harness/record/"},
+		never: []string{"harness/report/"},
+	},
+	{
 		rule:  "a verdict comes from the record alone",
 		from:  []string{"harness/verdict/", "harness/record/"},
 		never: []string{"harness/runner/"},

@@ -5,7 +5,6 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/report"
 	"senkei/internal/sim"
 	"senkei/internal/sim/simulation"
 )
@@ -35,7 +34,7 @@ func Of(p simulation.Plan, o simulation.Outcome, t *sim.Trace) record.SimulatedR
 
 // diagram returns a message diagram of the moments before the violation. If there is no violation, the diagram shows
 // the end of the run.
-func diagram(p simulation.Plan, o simulation.Outcome, t *sim.Trace) *report.Trace {
+func diagram(p simulation.Plan, o simulation.Outcome, t *sim.Trace) *record.Trace {
 	if t == nil {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"senkei/checker/violation"
 	"senkei/cmd/senkei/internal/terminal"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/harness/record/facts"
 	"senkei/harness/report"
 	"senkei/history"
@@ -124,7 +125,7 @@ func addCounts(c runcommand.Checked, v *Text, namesFault bool) {
 		v.Add(importance, "Faults: %s%s", textfmt.FaultCounts(c.Faults), describeEvents(c.Result))
 	}
 
-	if count := report.CountSituations(c.Situations); count != "" {
+	if count := record.CountSituations(c.Situations); count != "" {
 		v.Add(RankVerbose, "The run saw %s that Raft has rules for:", count)
 	} else if len(c.Situations) > 0 {
 		v.Add(RankVerbose, "Situations that Raft has rules for:")
@@ -270,7 +271,7 @@ func (v *Text) addNotes(r harness.Result) {
 // events.
 func describeEvents(r harness.Result) string {
 	// Without a failover, the count is that of the terms after restarts, and would seem to contradict "Not tested".
-	if slices.ContainsFunc(r.NotTested, func(o report.Omission) bool { return o.Name == report.FailoverOmission }) {
+	if slices.ContainsFunc(r.NotTested, func(o record.Omission) bool { return o.Name == record.FailoverOmission }) {
 		r.Leaders = 0
 	}
 

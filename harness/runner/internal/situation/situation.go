@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"senkei/harness/report"
+	"senkei/harness/record"
 )
 
 // A name identifies a situation in a run's files, so it must not change.
@@ -74,10 +74,10 @@ func (t *Tracker) obstacle(d definition) string {
 func (t *Tracker) ReportsLogs() bool { return t.reportsLogs }
 
 // Situations lists all situations, with what is known of each so far.
-func (t *Tracker) Situations() []report.Situation {
-	var all []report.Situation
+func (t *Tracker) Situations() []record.Situation {
+	var all []record.Situation
 	for _, d := range definitions {
-		s := report.Situation{Name: string(d.name), Summary: d.summary, Obstacle: t.obstacle(d)}
+		s := record.Situation{Name: string(d.name), Summary: d.summary, Obstacle: t.obstacle(d)}
 		if s.Obstacle == "" {
 			s.At, s.Seen = t.seen[d.name]
 		}

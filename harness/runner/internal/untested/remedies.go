@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"senkei/harness/report"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/textfmt"
 	"senkei/nemesis"
@@ -31,15 +31,15 @@ const (
 )
 
 // advise returns a remedy that the user may be unable to follow, or that may not help.
-func advise(format string, args ...any) report.Remedy {
-	return report.Remedy{Advice: fmt.Sprintf(format, args...)}
+func advise(format string, args ...any) record.Remedy {
+	return record.Remedy{Advice: fmt.Sprintf(format, args...)}
 }
 
 // rerun returns the remedy of repeating the run with other flags. Every store can follow it, so it is the only kind of
 // remedy that may be recommended.
-func (r Run) rerun(flags ...string) report.Remedy {
+func (r Run) rerun(flags ...string) record.Remedy {
 	advice := fmt.Sprintf("Run with `%s`.", cmdline.Command{}.Args(flags...))
-	return report.Remedy{Advice: advice, Flags: flags, Recommended: !r.isOneOfMany()}
+	return record.Remedy{Advice: advice, Flags: flags, Recommended: !r.isOneOfMany()}
 }
 
 // isOneOfMany reports whether the run gains most from further seeds. A seed of the profile mixed leaves most kinds of fault
@@ -55,7 +55,7 @@ func (r Run) obstacle(scene string) error {
 }
 
 // sceneRemedy returns the remedy for an omission that the given default scene would test.
-func (r Run) sceneRemedy(scene string) report.Remedy {
+func (r Run) sceneRemedy(scene string) record.Remedy {
 	if r.Runtime.External {
 		return advise("Define such a fault under `faults` in the description and schedule it, or let Senkei start the nodes.")
 	}
@@ -67,7 +67,7 @@ func (r Run) sceneRemedy(scene string) report.Remedy {
 
 // defaultRunRemedy returns the change that gives the store a whole default run. It returns the fallback if the store
 // has had one, or would gain nothing from it.
-func (r Run) defaultRunRemedy(fallback report.Remedy) report.Remedy {
+func (r Run) defaultRunRemedy(fallback record.Remedy) record.Remedy {
 	if r.obstacle("isolate-leader-reads") != nil && r.obstacle("kill-all-twice") != nil {
 		return fallback
 	}
@@ -118,7 +118,7 @@ func (r Run) moreTime() string {
 	return fmt.Sprintf("--time=%dm", min(needed+time.Minute, runTimeMax)/time.Minute)
 }
 
-func (r Run) unplayedRemedy(unplayed []string) report.Remedy {
+func (r Run) unplayedRemedy(unplayed []string) record.Remedy {
 	remedy := advise("`senkei hunt` gives each scene its own time.")
 	if r.lackedTime() {
 		remedy = r.rerun(r.moreTime())
@@ -128,7 +128,7 @@ func (r Run) unplayedRemedy(unplayed []string) report.Remedy {
 	return remedy
 }
 
-func (r Run) failoverRemedy() report.Remedy {
+func (r Run) failoverRemedy() record.Remedy {
 	// The default scenes wait for a takeover, but only for a share of the run.
 	wholeRun := r.sceneRemedy("isolate-leader-reads")
 
@@ -147,7 +147,7 @@ func (r Run) failoverRemedy() report.Remedy {
 
 // takeoverRemedy returns the remedy for faults that held the leader, but ended before another node took over. The store may
 // have no failover at all, so longer faults are never recommended, apart from those of the default scenes.
-func (r Run) takeoverRemedy(wholeRun report.Remedy) report.Remedy {
+func (r Run) takeoverRemedy(wholeRun record.Remedy) record.Remedy {
 	// The default scenes give up before the time to recover is over.
 	longerFaults := "raise `times.hold` in the description"
 	switch {
@@ -169,7 +169,7 @@ func (r Run) takeoverRemedy(wholeRun report.Remedy) report.Remedy {
 	return wholeRun
 }
 
-func (r Run) majorityRemedy() report.Remedy {
+func (r Run) majorityRemedy() record.Remedy {
 	switch {
 	case r.Clients == 0:
 		return advise("Only Senkei's clients can test this, and the promise `available`. Describe `objects`, and run a workload on them.")
@@ -182,7 +182,7 @@ func (r Run) majorityRemedy() report.Remedy {
 }
 
 // snapshotRemedy asks for the two things that a snapshot takes: a short log, and a follower that misses writes.
-func (r Run) snapshotRemedy() report.Remedy {
+func (r Run) snapshotRemedy() record.Remedy {
 	scene := r.sceneRemedy(snapshotScene)
 	if slices.Contains(r.Played, snapshotScene) && !r.ReportsSnapshots {
 		scene.Flags = nil
@@ -198,7 +198,7 @@ func (r Run) snapshotRemedy() report.Remedy {
 		"Then run with `--profile %s`, and search the nodes' logs for an installed snapshot.", snapshotScene)
 }
 
-func (r Run) refusalRemedy() report.Remedy {
+func (r Run) refusalRemedy() record.Remedy {
 	if r.FailedCAS && r.IsDescribed {
 		return advise("A `fail` is not checked. If the answer to a conflict of cas has the value that it found, " +
 			"describe it as `refused`, with that `value`.")
@@ -206,12 +206,12 @@ func (r Run) refusalRemedy() report.Remedy {
 	return advise("No compare-and-set found another value. Use more --clients, or fewer --keys.")
 }
 
-func (r Run) deleteRemedy() report.Remedy {
+func (r Run) deleteRemedy() record.Remedy {
 	switch {
 	case r.DeleteObstacle != "":
 		remedy := advise("%s Deletes are tested if the store allows them, and a deleted key reads as `absent`. "+
 			"`--workload register` sends none.", textfmt.Sentence(r.DeleteObstacle))
-		remedy.Flags = []string{"--workload=register"} // for [report.SearchFlags]
+		remedy.Flags = []string{"--workload=register"} // for [record.SearchFlags]
 		return remedy
 	case r.SendsDeletes:
 		return advise("No delete succeeded. If the report shows no error of a delete, run longer.")
@@ -220,7 +220,7 @@ func (r Run) deleteRemedy() report.Remedy {
 }
 
 // lateDeleteRemedy returns the remedy for a run in which all nodes restarted only before the first delete.
-func (r Run) lateDeleteRemedy() report.Remedy {
+func (r Run) lateDeleteRemedy() record.Remedy {
 	const cause = "All nodes restarted only before the first delete, so no deleted key could come back."
 	if r.HasSchedule {
 		return advise("%s Restart them again later.", cause)
@@ -228,7 +228,7 @@ func (r Run) lateDeleteRemedy() report.Remedy {
 	return advise("%s `--profile kill-all-twice` restarts them throughout the run.", cause)
 }
 
-func (r Run) powerRemedy() report.Remedy {
+func (r Run) powerRemedy() record.Remedy {
 	if r.Runtime.External || slices.Contains(r.Faults.Skip, "power") {
 		return r.sceneRemedy("power-cut-all-twice")
 	}

@@ -9,7 +9,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
-	"senkei/harness/report"
+	"senkei/harness/record"
 	"senkei/harness/runner/internal/situation"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -47,7 +47,7 @@ type Run struct {
 	Misaimed   int // the number of played scenes that took another node for the leader
 	Succeeded  map[history.Func]bool
 	Snapshots  int // installed ones
-	Situations []report.Situation
+	Situations []record.Situation
 	// DeleteObstacle quotes the answer that kept the default workload from testing deletes, if there was one.
 	DeleteObstacle string
 	// FirstDelete is when the first acknowledged delete ended, or 0.
@@ -59,9 +59,9 @@ type Run struct {
 const describeLeader = "If a node can name it, add `leader` to the description."
 
 // List returns the run's omissions, the gravest first. It leaves out those that the store's size or promise rules out.
-func (r Run) List() (all []report.Omission) {
-	add := func(name, summary string, remedy report.Remedy) {
-		all = append(all, report.Omission{Name: name, Summary: summary, Remedy: remedy})
+func (r Run) List() (all []record.Omission) {
+	add := func(name, summary string, remedy record.Remedy) {
+		all = append(all, record.Omission{Name: name, Summary: summary, Remedy: remedy})
 	}
 	isReplicated, mayRestart := len(r.Nodes) > 1, !r.Faults.CrashStop
 
@@ -73,12 +73,12 @@ func (r Run) List() (all []report.Omission) {
 
 	// The run has tried these, so its user would take them for tested.
 	if r.DeleteObstacle != "" {
-		add(report.DeletesOmission, "deletes", r.deleteRemedy())
+		add(record.DeletesOmission, "deletes", r.deleteRemedy())
 	}
 
 	// The basic faults.
 	if isReplicated && !r.Failover {
-		add(report.FailoverOmission, r.describeFailover(), r.failoverRemedy())
+		add(record.FailoverOmission, r.describeFailover(), r.failoverRemedy())
 	}
 	lacksMajority := len(r.Nodes) >= 3 && !r.testedMajority()
 	if lacksMajority && r.PromisesMajority {
@@ -128,7 +128,7 @@ func (r Run) List() (all []report.Omission) {
 			"description. The nodes' data is then compared."))
 	}
 	if r.UsesRegisters && !r.Succeeded[history.Delete] && r.DeleteObstacle == "" {
-		add(report.DeletesOmission, "deletes", r.deleteRemedy())
+		add(record.DeletesOmission, "deletes", r.deleteRemedy())
 	}
 
 	// Further faults.
@@ -223,7 +223,7 @@ func (r Run) describeSnapshots() string {
 }
 
 // unplayedScenes returns the omission of the scenes that were planned but not finished, if there are any.
-func (r Run) unplayedScenes() []report.Omission {
+func (r Run) unplayedScenes() []record.Omission {
 	unplayed := r.unplayed()
 	if len(unplayed) == 0 || r.Profile == scenes.MixedProfile {
 		return nil
@@ -233,7 +233,7 @@ func (r Run) unplayedScenes() []report.Omission {
 	if len(r.Scenes) == 1 {
 		summary = "the whole scene"
 	}
-	return []report.Omission{{Name: "scenes", Summary: summary, Remedy: r.unplayedRemedy(unplayed)}}
+	return []record.Omission{{Name: "scenes", Summary: summary, Remedy: r.unplayedRemedy(unplayed)}}
 }
 
 // unplayed returns the names of the planned scenes that were never played to their end.

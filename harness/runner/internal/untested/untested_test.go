@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/harness/cluster/traits"
+	"senkei/harness/record"
 	"senkei/harness/report"
 	"senkei/harness/runner/internal/situation"
 	"senkei/history"
@@ -165,10 +166,10 @@ func TestARestartOfAllNodesHasThemDownAtOnce(t *testing.T) {
 func TestASearchLeavesOutOnlyDeletesThatCannotBeTested(t *testing.T) {
 	r := wholeRun()
 	r.Succeeded = nil
-	require.Empty(t, report.SearchFlags(r.List()), "the run has sent none")
+	require.Empty(t, record.SearchFlags(r.List()), "the run has sent none")
 
 	r.DeleteObstacle = "it ended with 403"
-	require.Equal(t, []string{"--workload=register"}, report.SearchFlags(r.List()))
+	require.Equal(t, []string{"--workload=register"}, record.SearchFlags(r.List()))
 	require.False(t, r.List()[0].Recommended, "a run without deletes tests nothing new")
 }
 
@@ -184,9 +185,9 @@ func TestTheLineNeedsNoGlossary(t *testing.T) {
 func TestManyOmissionsAreAllNamedAndStayOutOfSearches(t *testing.T) {
 	r := wholeRun()
 	r.Basics, r.Applied, r.Snapshots, r.Succeeded = situation.Basics{}, nil, 0, nil
-	all := append(report.LackingOperations([]history.Func{history.CAS}), r.List()...)
+	all := append(record.LackingOperations([]history.Func{history.CAS}), r.List()...)
 
 	require.Equal(t, "Not tested: cas, failover, restart of all nodes, partitions, snapshots, bare majority, "+
 		"deletes, power cuts, pauses, delays", report.SummarizeOmissions(all))
-	require.Len(t, report.SearchNotes(all), 1)
+	require.Len(t, record.SearchNotes(all), 1)
 }
