@@ -138,7 +138,7 @@ func (r Report) reproduction() string {
 	if r.Bug != "" {
 		fmt.Fprintf(&out, "\nThe bug %s was put into the reference store on purpose. To build the store with it, you need Go.\n", textfmt.EscapeMarkdown(r.Bug))
 	}
-	isSimulated := r.Runtime == "virtual"
+	isSimulated := r.traits().SimulatesPrograms()
 	needsSources := r.System != "node" && (isSimulated || slices.Contains(r.Programs, "go"))
 	if needsSources {
 		folder = "the store's checkout"
@@ -191,7 +191,7 @@ func (r Report) reproduction() string {
 	hasDiskFaults := slices.ContainsFunc(r.Nemesis, func(kind string) bool {
 		return kind == "power" || kind == "disk" || kind == "crash"
 	})
-	if r.Runtime == "local" && hasDiskFaults {
+	if r.traits().DisksNeedRoot && hasDiskFaults {
 		as = " as root on Linux, because the nodes get disks of their own through FUSE"
 	}
 	fmt.Fprintf(&out, "\nThen run this%s:\n\n%s", as, textfmt.MarkdownCodeBlock(command))

@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/checker/consistency"
+	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
 	"senkei/harness/record/diagnosis"
 	recorded "senkei/harness/record/facts"
@@ -143,6 +144,9 @@ func render(r Report) ([]byte, error) {
 	}
 	return text, nil
 }
+
+// traits returns the traits of the run's runtime.
+func (r Report) traits() traits.Runtime { return traits.Of(r.Runtime) }
 
 // all returns an iterator over every operation of the run, grouped by key.
 func (r Report) all() iter.Seq2[string, []history.Op] {

@@ -119,7 +119,7 @@ func (p *page) describeRun(r Report, sum totals) {
 
 // length returns how long the run lasted. A simulation goes on after the last event of its history, and may fail then.
 func (r Report) length() time.Duration {
-	if r.Runtime == simulatorRuntime && r.Facts != nil && r.Facts.Window != nil {
+	if r.traits().InProcess && r.Facts != nil && r.Facts.Window != nil {
 		return max(r.Duration, r.Facts.Window.To)
 	}
 	return r.Duration

@@ -247,9 +247,6 @@ func (v *viewBuilder) x(e event) float64 { return v.axis.place(e, v.Left, v.Righ
 // failureLookBack is how much of the time before a failure [newFailureView] shows, at least.
 const failureLookBack = 10 * time.Second
 
-// simulatorRuntime is the [Report.Runtime] of a run whose nodes are simulated state machines.
-const simulatorRuntime = "sim"
-
 // newFailureView draws the lanes alone, for a violation that no operations prove, such as a store that never serves
 // again. It returns nil if there is nothing to draw.
 func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers) *violationView {
@@ -263,7 +260,7 @@ func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers)
 	if r.Facts != nil && r.Facts.Window != nil && r.Facts.Window.To > 0 {
 		window := r.Facts.Window
 		latest := c.end
-		if r.Runtime == simulatorRuntime {
+		if r.traits().InProcess {
 			latest += failureLookBack.Microseconds()
 		}
 		if hasMoment = window.To.Microseconds() <= latest; hasMoment {
@@ -275,7 +272,7 @@ func newFailureView(r Report, c clock, nodes *nodeHistory, answers *nodeAnswers)
 	// The margin shows what followed the failure. A simulation goes on after the last event of its history, which is
 	// often the very crash or election that explains the failure.
 	end := to + (to-from)/10
-	if r.Runtime == simulatorRuntime && end > c.end {
+	if r.traits().InProcess && end > c.end {
 		c.end, r.History.Faults = end, prolongUnhealed(r.History.Faults, end)
 		nodes = newNodeHistory(r, c, answers)
 	}

@@ -8,8 +8,8 @@
 // therefore the fields of [Runtime].
 package traits
 
-// Runtime holds the traits of a runtime that bear on a run's phases and on its verdict. The zero value describes a
-// user's own runtime: it starts real nodes on this machine, and every check applies.
+// Runtime holds the traits of a runtime that bear on a run's phases, its verdict and its report. The zero value
+// describes a user's own runtime: it starts real nodes on this machine, and every check applies.
 type Runtime struct {
 	// VirtualClock is set if the run's time is simulated, so that nothing outside the run can stall or disturb it.
 	VirtualClock bool
@@ -25,6 +25,8 @@ type Runtime struct {
 	External bool
 	// Containers is set if each node has a network namespace of its own.
 	Containers bool
+	// DisksNeedRoot is set if Senkei mounts the nodes' disks on this machine, so that disk faults need root.
+	DisksNeedRoot bool
 	// StartsDescribedStores is set if the runtime can start a store from its description.
 	StartsDescribedStores bool
 	// NoReplay is set if "senkei replay" cannot repeat the runtime's runs.
@@ -37,7 +39,7 @@ func Of(name string) Runtime {
 	case "docker":
 		return Runtime{StartsDescribedStores: true, Containers: true}
 	case "local":
-		return Runtime{StartsDescribedStores: true}
+		return Runtime{StartsDescribedStores: true, DisksNeedRoot: true}
 	case "endpoints":
 		return Runtime{External: true}
 	case "virtual":

@@ -91,7 +91,10 @@ func TestOnlyOnePackageParsesYAML(t *testing.T) {
 }
 
 func TestTheHarnessComparesNoNameOfARuntime(t *testing.T) {
-	harnessCore := []string{"harness/record", "harness/runner", "harness/runner/loop", "harness/verdict", "harness/verdict/internal/liveness"}
+	harnessCore := []string{
+		"harness/record", "harness/report", "harness/runner", "harness/runner/loop", "harness/verdict",
+		"harness/verdict/internal/liveness",
+	}
 	isRuntime := func(e ast.Expr) bool {
 		field, ok := e.(*ast.SelectorExpr)
 		return ok && field.Sel.Name == "Runtime"
