@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"senkei/internal/base/cmdline"
 )
 
 // shellWord matches one word of a shell's command line, with its quotes.
@@ -40,47 +42,15 @@ func MigrateCommand(text string) string {
 			args[i] = current + arg[len(name):]
 		}
 	}
-	if dir, from, to := findFlag(args, "--replay"); subcommand == "run" && dir != "" {
+	if dir, from, to := cmdline.FindFlag(args, "replay"); subcommand == "run" && dir != "" {
 		subcommand, args = "replay", slices.Concat([]string{dir}, args[:from], args[to:])
 	}
-	args = migrateRuntime(subcommand, args)
+	system, _, _ := cmdline.FindFlag(args, "system")
+	args = cmdline.RespellRuntime(subcommand, args, system)
 
 	migrated := slices.Concat(words[:start], []string{subcommand}, args, words[end:])
 	if slices.Equal(migrated, words) {
 		return text
 	}
 	return strings.Join(migrated, " ")
-}
-
-// migrateRuntime replaces "--runtime virtual" in args. To run the reference store, "--runtime sim" alone would choose its
-// state machines.
-func migrateRuntime(subcommand string, args []string) []string {
-	runtime, _, end := findFlag(args, "--runtime")
-	if runtime != GoSim {
-		return args
-	}
-	args[end-1] = strings.TrimSuffix(args[end-1], GoSim) + MachineSim
-
-	system, _, _ := findFlag(args, "--system")
-	if system == "" && !strings.HasPrefix(args[0], "-") {
-		system = args[0]
-	}
-	isReference := system == "" || system == "node"
-	if subcommand == "run" && isReference && !slices.Contains(args, "--whole-program") {
-		return slices.Insert(args, end, "--whole-program")
-	}
-	return args
-}
-
-// findFlag returns the value of a flag, which args[start:end] give. The value is empty if args lack the flag.
-func findFlag(args []string, flag string) (value string, start, end int) {
-	for i, arg := range args {
-		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
-			return value, i, i + 1
-		}
-		if arg == flag && i+1 < len(args) {
-			return args[i+1], i, i + 2
-		}
-	}
-	return "", 0, 0
 }

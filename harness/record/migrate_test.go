@@ -61,6 +61,7 @@ func TestStoredCommandsGetTheCurrentSpelling(t *testing.T) {
 		"senkei run --runtime=virtual --system=store.yaml":    "senkei run --runtime=sim --system=store.yaml",
 		"senkei run --system node --runtime virtual --seed 1": "senkei run --system node --runtime sim --whole-program --seed 1",
 		"cd 'a b' && senkei sim --stop-at-first":              "cd 'a b' && senkei sim --fail-fast",
+		"senkei hunt --runtime=virtual --runtime=local":       "senkei hunt --runtime=sim --runtime=local",
 		"senkei hunt --time 1m":                               "senkei hunt --budget 1m",
 		"senkei run --set 'args=x --store y'":                 "senkei run --set 'args=x --store y'",
 		"senkei maelstrom test --store a -- kv --store b":     "senkei maelstrom test --results a -- kv --store b",

@@ -33,29 +33,44 @@ func respell(subcommand string, args []string) []string {
 	if !TakesSystem(subcommand) {
 		return args
 	}
-	if system, start, end := findFlag(args, "system"); system != "" && !hasOperand(args) {
+
+	// A flag that is given twice stays as it is.
+	system, start, end := FindFlag(args, "system")
+	if system != "" && !isRepeated(args, "system") && !hasOperand(args) {
 		args = slices.Insert(slices.Delete(args, start, end), 0, operand(system))
 	}
-	runtime, _, end := findFlag(args, "runtime")
+	if isRepeated(args, "runtime") {
+		return args
+	}
+	return RespellRuntime(subcommand, args, "")
+}
+
+// RespellRuntime returns a subcommand's arguments with the [RuntimeName] in the first --runtime. It may modify args.
+// system names the system under test; if it is empty, the operand does.
+func RespellRuntime(subcommand string, args []string, system string) []string {
+	runtime, _, end := FindFlag(args, "runtime")
 	if runtime != virtualRuntime {
 		return args
 	}
 	args[end-1] = strings.TrimSuffix(args[end-1], runtime) + simulatedRuntime
-	mayBeReference := !hasOperand(args) || args[0] == referenceSystem
-	if subcommand == "run" && mayBeReference && !slices.Contains(args, "--whole-program") {
-		args = slices.Insert(args, end, "--whole-program")
+
+	// To run the reference store, "--runtime sim" alone would choose its state machines.
+	isReference := system == referenceSystem
+	if system == "" {
+		isReference = !hasOperand(args) || args[0] == referenceSystem
+	}
+	if subcommand == "run" && isReference && !slices.Contains(args, "--whole-program") {
+		return slices.Insert(args, end, "--whole-program")
 	}
 	return args
 }
 
 func hasOperand(args []string) bool { return len(args) > 0 && !strings.HasPrefix(args[0], "-") }
 
-// findFlag returns the value of the named flag, which args[start:end] give. The value is empty unless the flag occurs
-// exactly once.
-func findFlag(args []string, name string) (value string, start, end int) {
-	isFlag := func(arg string) bool { return arg == "--"+name || strings.HasPrefix(arg, "--"+name+"=") }
-	start = slices.IndexFunc(args, isFlag)
-	if start < 0 || slices.ContainsFunc(args[start+1:], isFlag) {
+// FindFlag returns the first value of the named flag, which args[start:end] give. The value is empty if args lack the flag.
+func FindFlag(args []string, name string) (value string, start, end int) {
+	start = indexFlag(args, name)
+	if start < 0 {
 		return "", 0, 0
 	}
 	_, value, isJoined := strings.Cut(args[start], "=")
@@ -63,4 +78,14 @@ func findFlag(args []string, name string) (value string, start, end int) {
 		return value, start, start + 1
 	}
 	return args[start+1], start, start + 2
+}
+
+// isRepeated reports whether the named flag occurs more than once.
+func isRepeated(args []string, name string) bool {
+	first := indexFlag(args, name)
+	return first >= 0 && indexFlag(args[first+1:], name) >= 0
+}
+
+func indexFlag(args []string, name string) int {
+	return slices.IndexFunc(args, func(arg string) bool { return arg == "--"+name || strings.HasPrefix(arg, "--"+name+"=") })
 }

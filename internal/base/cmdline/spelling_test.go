@@ -21,6 +21,7 @@ func TestCommandsAreSpelledAsInTheHelp(t *testing.T) {
 		"run --runtime virtual --seed 1":        "run --runtime sim --whole-program --seed 1",
 		"run --system=node --runtime=virtual":   "run node --runtime=sim --whole-program",
 		"run --runtime=virtual --whole-program": "run --runtime=sim --whole-program",
+		"run --runtime=virtual --runtime=sim":   "run --runtime=virtual --runtime=sim",
 		"run --runtime=sim":                     "run --runtime=sim",
 	} {
 		words := strings.Fields(given)
