@@ -48,19 +48,19 @@ func (d Dir) BugReport() string { return d.Files().BugReport() }
 // visualizer.
 func (d Dir) Timeline() string { return d.Files().Timeline() }
 
-// ReadTest reads test.json, and migrates that of an earlier release.
+// ReadTest reads test.json; see [DecodeTest].
 func (d Dir) ReadTest() (Record, error) {
-	stored, err := rundir.ReadJSON[StoredTest](d.Files().Test())
+	t, err := rundir.ReadFile(d.Files().Test(), DecodeTest)
 	if err != nil {
 		return Record{}, rundir.DamagedError{Err: fmt.Errorf("%s is not a run directory: %w", d, err)}
 	}
-	return stored.Migrate(), nil
+	return t, nil
 }
 
 // ReadResult returns the most recent verdict. The error is fs.ErrNotExist if there is none. If the
 // file is malformed, the error explains how to regenerate it.
 func (d Dir) ReadResult() (Result, error) {
-	r, err := rundir.ReadJSON[Result](d.Files().Result())
+	r, err := rundir.ReadFile(d.Files().Result(), DecodeResult)
 	if _, missing := os.Stat(d.Report()); missing == nil {
 		r.Report = d.Report()
 	}

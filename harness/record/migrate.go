@@ -2,15 +2,26 @@ package record
 
 import (
 	"cmp"
+	"io"
 	"slices"
 	"strings"
 
+	"senkei/harness/record/rundir"
 	"senkei/history"
 	"senkei/internal/base/logline"
 	"senkei/workloads"
 )
 
 // This file brings the settings and the outcome of a stored run into their current form, as they are read.
+
+// DecodeTest decodes the test.json of any release into its current form.
+func DecodeTest(r io.Reader) (Record, error) {
+	stored, err := rundir.DecodeJSON[StoredTest](r)
+	if err != nil {
+		return Record{}, err
+	}
+	return stored.Migrate(), nil
+}
 
 // StoredTest decodes a [Record] that any release has stored, in test.json, input.json or a scenario. It has the fields that
 // Record lacks, so a decoder may refuse unknown ones.
@@ -33,7 +44,7 @@ func (s StoredTest) Migrate() Record {
 		t.RulesVersion = s.inferRulesVersion()
 	}
 
-	t.Replay = MigrateCommand(t.Replay)
+	t.Replay = migrateCommand(t.Replay)
 	t.migrateTexts()
 	t.migrateNotes()
 	return t

@@ -21,8 +21,8 @@ var formerFlags = map[string]map[string]string{
 	"sim":       {"--store": "--results", "--stop-at-first": "--fail-fast"},
 }
 
-// MigrateCommand returns a stored command line in the spelling that senkei accepts. Any other text stays as it is.
-func MigrateCommand(text string) string {
+// migrateCommand returns a stored command line in the spelling that senkei accepts. Any other text stays as it is.
+func migrateCommand(text string) string {
 	words := shellWord.FindAllString(text, -1)
 	start := slices.Index(words, "senkei") + 1
 	if start == 0 || start == len(words) {

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"io"
 	"maps"
 	"os"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"senkei/checker"
 	"senkei/harness/record/assertions"
 	"senkei/harness/record/recovery"
+	"senkei/harness/record/rundir"
 	"senkei/harness/record/signature"
 	"senkei/history"
 )
@@ -15,10 +17,19 @@ import (
 // storedHistoryBytesMax bounds the history that is read to sign the result of an earlier release.
 const storedHistoryBytesMax = 16 << 20
 
-// migrateResult brings the stored result of the run in d into its current form.
+// DecodeResult decodes the result.json of any release. After an error, the result has the fields that could be decoded.
+//
+// The notes and the signatures stay as they were stored, because their current form depends on the run's other files,
+// including its history. [Dir.ReadResult] supplies it.
+func DecodeResult(r io.Reader) (Result, error) {
+	result, err := rundir.DecodeJSON[Result](r)
+	result.Replay = migrateCommand(result.Replay)
+	return result, err
+}
+
+// migrateResult brings the notes and the signatures of r, the stored result of the run in d, into their current form.
 func (d Dir) migrateResult(r *Result) {
 	t, _ := d.ReadTest() // a result can be shown without its test
-	r.Replay = MigrateCommand(r.Replay)
 
 	// The notes were stored only with their checks, and the remarks were not marked.
 	if r.Notes == nil {

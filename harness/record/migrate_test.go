@@ -1,7 +1,7 @@
 package record
 
 import (
-	"encoding/json"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,9 +12,9 @@ import (
 
 // migrate returns the test whose JSON has the given fields.
 func migrate(t *testing.T, fields string) Record {
-	var stored StoredTest
-	require.NoError(t, json.Unmarshal([]byte("{"+fields+"}"), &stored))
-	return stored.Migrate()
+	test, err := DecodeTest(strings.NewReader("{" + fields + "}"))
+	require.NoError(t, err)
+	return test
 }
 
 func TestOnlyTheRulesThatBearOnARunDecideItsVersion(t *testing.T) {
@@ -67,6 +67,6 @@ func TestStoredCommandsGetTheCurrentSpelling(t *testing.T) {
 		"senkei maelstrom test --store a -- kv --store b":     "senkei maelstrom test --results a -- kv --store b",
 		"go test  -run TestStore --store x":                   "go test  -run TestStore --store x",
 	} {
-		require.Equal(t, want, MigrateCommand(stored))
+		require.Equal(t, want, migrateCommand(stored))
 	}
 }

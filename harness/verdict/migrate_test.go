@@ -1,7 +1,7 @@
 package verdict
 
 import (
-	"encoding/json"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,9 +11,9 @@ import (
 
 // migrate returns the test whose JSON has the given fields.
 func migrate(t *testing.T, fields string) record.Record {
-	var stored record.StoredTest
-	require.NoError(t, json.Unmarshal([]byte("{"+fields+"}"), &stored))
-	return stored.Migrate()
+	test, err := record.DecodeTest(strings.NewReader("{" + fields + "}"))
+	require.NoError(t, err)
+	return test
 }
 
 func TestTheRepliesOfADescribedStoreAreCheckedWithOrWithoutAPromise(t *testing.T) {

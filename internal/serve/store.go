@@ -2,7 +2,6 @@ package serve
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -163,25 +162,30 @@ func (s *Store) stamp(name string) fileStamp {
 
 // readRun parses test.json and result.json. State stays empty if the run has no verdict.
 func (s *Store) readRun(name string) (Run, error) {
-	r := Run{Path: name}
-	var stored record.StoredTest
-	if err := s.readJSON(name+"/test.json", &stored); err != nil {
-		return r, err
+	test, err := decodeFile(s.root, name+"/test.json", record.DecodeTest)
+	if err != nil {
+		return Run{}, err
 	}
-	r.Test = stored.Migrate()
-	if r.Test.Workload == "" {
-		return r, fs.ErrNotExist // another program's test.json
+	if test.Workload == "" {
+		return Run{}, fs.ErrNotExist // another program's test.json
 	}
-	if err := s.readJSON(name+"/result.json", &r.Result); err == nil && slices.Contains(States[:3], r.Result.Verdict) {
-		r.State = r.Result.Verdict
+
+	result, err := decodeFile(s.root, name+"/result.json", record.DecodeResult)
+	r := Run{Path: name, Test: test, Result: result}
+	if err == nil && slices.Contains(States[:3], result.Verdict) {
+		r.State = result.Verdict
 	}
-	r.Result.Replay = record.MigrateCommand(r.Result.Replay)
 	return r, nil
 }
 
-func (s *Store) readJSON(name string, v any) error {
-	text, err := s.readFile(name, fileBytesMax)
-	return cmp.Or(err, json.Unmarshal(text, v))
+// decodeFile decodes at most fileBytesMax bytes of a file.
+func decodeFile[T any](root *os.Root, name string, decode func(io.Reader) (T, error)) (none T, _ error) {
+	file, err := root.Open(name)
+	if err != nil {
+		return none, err
+	}
+	defer file.Close()
+	return decode(io.LimitReader(file, fileBytesMax))
 }
 
 // readFile reads at most limit bytes of a file.

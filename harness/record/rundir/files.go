@@ -108,14 +108,15 @@ func Optional[T any](value T, err error) (none T, _ error) {
 }
 
 // ReadJSON decodes the JSON file at path.
-func ReadJSON[T any](path string) (T, error) {
-	return ReadFile(path, func(r io.Reader) (value T, err error) {
-		data, err := io.ReadAll(r)
-		if err == nil {
-			err = json.Unmarshal(data, &value)
-		}
-		return value, err
-	})
+func ReadJSON[T any](path string) (T, error) { return ReadFile(path, DecodeJSON[T]) }
+
+// DecodeJSON decodes all of r as one JSON value.
+func DecodeJSON[T any](r io.Reader) (value T, err error) {
+	data, err := io.ReadAll(r)
+	if err == nil {
+		err = json.Unmarshal(data, &value)
+	}
+	return value, err
 }
 
 // WriteJSON atomically writes v to path as indented JSON.
