@@ -4,6 +4,8 @@ import (
 	"io"
 	"maps"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 
 	"senkei/checker"
@@ -35,11 +37,16 @@ func (d Dir) migrateResult(r *Result) {
 	if r.Notes == nil {
 		r.Notes = append(NotesOf(r.Checks), t.ProblemNotes(r.Checks)...)
 	}
-	r.SortNotes(t)
 
+	// Both the remarks and the signatures follow from the kinds of the violations. The result keeps its checks as they
+	// were stored.
+	stored := r.Checks
+	r.Checks = withKinds(stored)
+	r.SortNotes(t)
 	if r.Signature.IsZero() && r.Checks.Status != checker.Valid {
 		d.signStored(r, t)
 	}
+	r.Checks = stored
 }
 
 // formerKinds holds the kinds of the violations that earlier releases stored with only the name of their check.
@@ -48,6 +55,28 @@ var formerKinds = map[string]checker.Kind{
 	"store assertions":         assertions.Failed,
 	"Raft invariants":          BrokenInvariant,
 	"service after the faults": recovery.NoService,
+	signature.Durability:       checker.LostForGood,
+}
+
+// withKinds returns a copy of v in which the violations that were stored without a kind have one.
+func withKinds(v checker.Verdict) checker.Verdict {
+	if v.Status != checker.Invalid {
+		return v
+	}
+
+	v.Parts = slices.Clone(v.Parts)
+	for i, part := range v.Parts {
+		v.Parts[i] = withKinds(part)
+	}
+
+	switch {
+	case v.Kind != "":
+	case strings.HasPrefix(v.Property, "linearizable "):
+		v.Kind = checker.NotLinearizable
+	default:
+		v.Kind = formerKinds[v.Property]
+	}
+	return v
 }
 
 // signStored derives the failures of a result that an earlier release wrote.
@@ -60,7 +89,7 @@ func (d Dir) signStored(r *Result, t Record) {
 		return maps.Collect(h.ByKey())
 	})
 
-	signed := Result{Checks: signature.WithKinds(r.Checks, formerKinds), Faults: r.Faults}
+	signed := Result{Checks: r.Checks, Faults: r.Faults}
 	d.Sign(&signed, t, func(key string) ([]history.Op, error) { return byKey()[key], nil }, WrongAnswers{})
 	r.Signature, r.Failures = signed.Signature, signed.Failures
 }

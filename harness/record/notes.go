@@ -8,7 +8,6 @@ import (
 	"senkei/checker/replicas"
 	"senkei/harness/cluster"
 	"senkei/harness/record/recovery"
-	"senkei/harness/record/signature"
 )
 
 // This file defines the kinds of notes, and decides which notes of a result are warnings. The terminal, the reports,
@@ -127,8 +126,7 @@ func (r *Result) SortNotes(t Record) {
 
 // hasStopped reports whether a check found that a node, a replica or the whole service stopped.
 func (r Result) hasStopped() bool {
-	checks := signature.WithKinds(r.Checks, formerKinds) // an earlier release may have stored the result
-	return r.NodeFailed() || slices.ContainsFunc(checks.Parts, func(v checker.Verdict) bool {
+	return r.NodeFailed() || slices.ContainsFunc(r.Checks.Parts, func(v checker.Verdict) bool {
 		return v.Status == checker.Invalid && IsOutage(v.Kind)
 	})
 }

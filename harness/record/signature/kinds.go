@@ -100,6 +100,23 @@ func OfKind(v checker.Verdict) (Signature, bool) {
 	return s.withoutRepetition(), true
 }
 
+// ofSummary returns the signature of a violation for which [OfKind] has none: one that an earlier release stored, or
+// that a user's own check found.
+func ofSummary(v checker.Verdict) Signature {
+	s := Signature{Property: v.Property, Symptom: v.Summary}
+
+	// A user's own check may quote values. Earlier releases had no evidence for sessions either.
+	if core := checker.CoreOf(v.Evidence); core == nil || core.Picture != nil && core.Picture.Separate {
+		s.Symptom = Normalize(v.Summary, nil)
+	}
+
+	s = s.withoutRepetition()
+	if strings.HasSuffix(s.Symptom, s.Property) { // it only says that the property does not hold
+		s.Symptom = "violated"
+	}
+	return s
+}
+
 // withoutRepetition shortens "serializability: the history violates serializability: lost update" to
 // "serializability: lost update".
 func (s Signature) withoutRepetition() Signature {

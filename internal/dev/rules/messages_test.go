@@ -16,18 +16,19 @@ import (
 // mayReadText lists the functions that may compare or search a message, with the reason. A key is a file, or a
 // file and a function.
 var mayReadText = map[string]string{
-	"checker/violation/stored_texts.go":          "files that record no targets",
-	"harness/record/signature/released.go":       "results that record no kinds, and the lines of earlier releases",
-	"harness/record/migrate.go":                  "runs that record a fact only within a text",
-	"harness/record/problems.go: parseExit":      "runtimes that report an exit only as a text",
-	"harness/record/notes.go: Warnings":          "a stored result marks its remarks by repeating them",
-	"harness/report/verdict.go: IsDesignFinding": "results that record no kinds",
-	"harness/cluster/system.go: Marked":          "a caller's own sentinel errors",
-	"harness/report/svg.go: isSignificant":       "which lines of a stored trace a picture leaves out",
-	"harness/report/trace.go: familyOf":          "the kinds of messages in a stored trace",
-	"internal/dev/power/trial.go: outcome":       "the names of checks, in the results of any release",
-	"internal/dev/picturetest/picture.go":        "a test that reads a report as a person would",
-	"internal/dev/picturetest/sentences.go":      "a test that reads a report as a person would",
+	"checker/violation/stored_texts.go":            "files that record no targets",
+	"harness/record/signature/kinds.go: ofSummary": "violations that have no kind, such as those of a user's own check",
+	"harness/record/migrate_result.go":             "results that record no kinds",
+	"harness/record/migrate.go":                    "runs that record a fact only within a text",
+	"harness/record/problems.go: parseExit":        "runtimes that report an exit only as a text",
+	"harness/record/notes.go: Warnings":            "a stored result marks its remarks by repeating them",
+	"harness/report/verdict.go: IsDesignFinding":   "results that record no kinds",
+	"harness/cluster/system.go: Marked":            "a caller's own sentinel errors",
+	"harness/report/svg.go: isSignificant":         "which lines of a stored trace a picture leaves out",
+	"harness/report/trace.go: familyOf":            "the kinds of messages in a stored trace",
+	"internal/dev/power/trial.go: outcome":         "the names of checks, in the results of any release",
+	"internal/dev/picturetest/picture.go":          "a test that reads a report as a person would",
+	"internal/dev/picturetest/sentences.go":        "a test that reads a report as a person would",
 
 	// These compare two texts from the same source, which a rewording changes alike.
 	"checker/keys.go: BrokenKeys":                 "finds the parts that belong to the same check",
