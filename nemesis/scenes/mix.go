@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"senkei/internal/base/cmdline"
 	"senkei/nemesis"
 )
 
@@ -90,7 +89,7 @@ func Mixes() []Mix {
 // [nemesis.Definition]. The error lists the valid names.
 func FindMix(t nemesis.Table, name string) (Mix, error) {
 	for _, m := range Mixes() {
-		if cmdline.IsSameProfile(m.Name, name) {
+		if IsSameProfile(m.Name, name) {
 			return m, nil
 		}
 	}

@@ -9,9 +9,9 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/history"
-	"senkei/internal/base/cmdline"
 	"senkei/internal/sim"
 	"senkei/nemesis"
+	"senkei/nemesis/scenes"
 	"senkei/node/limits"
 	"senkei/node/replica"
 	"senkei/workloads"
@@ -116,7 +116,7 @@ func Profiles() []Profile {
 func FindProfile(name string) (Profile, error) {
 	var names []string
 	for _, p := range slices.Concat(Profiles(), Stages()) {
-		if cmdline.IsSameProfile(p.Name, name) {
+		if scenes.IsSameProfile(p.Name, name) {
 			return p, nil
 		}
 		names = append(names, p.Name)

@@ -1,4 +1,4 @@
-package cmdline
+package scenes
 
 // This file compares the names of fault profiles. Four profiles have one name in live runs and
 // another in simulations, such as "partitions" and "partition". Every command accepts both names.
