@@ -7,9 +7,7 @@ import (
 	"strings"
 
 	"senkei/harness/record/rundir"
-	"senkei/history"
 	"senkei/internal/base/logline"
-	"senkei/workloads"
 )
 
 // This file brings the settings and the outcome of a stored run into their current form, as they are read.
@@ -85,19 +83,19 @@ func (t *Record) migrateNotes() {
 	}
 }
 
+// keySharingWorkloads lists the workloads whose requests depended on [StoredTest.SharedKeys].
+var keySharingWorkloads = []string{"register", "versioned-register", "delete", "lasting-watch"}
+
 // inferRulesVersion returns the [RulesVersion] of a test that names none. That is 2 if each rule that bears on the run was
 // the one of version 2, and otherwise 1.
 func (s StoredTest) inferRulesVersion() int {
 	runtime := s.Traits()
-	isOnRegisters := slices.ContainsFunc(workloads.All(), func(w workloads.Workload) bool {
-		return w.Name == s.Workload && w.Object == history.OnRegister
-	})
 
 	// Real nodes always got the latest loop, and only simulated programs have timers to seed. Under a weak promise, the
 	// clients of version 2 do not share their keys either.
 	hasOtherLoop := runtime.VirtualClock && s.LoopVersion < 2
 	hasOtherTimers := runtime.SimulatesPrograms() && !s.SeededTimers
-	hasOtherKeys := isOnRegisters && !s.SharedKeys && !s.Guarantees().IsWeak()
+	hasOtherKeys := slices.Contains(keySharingWorkloads, s.Workload) && !s.SharedKeys && !s.Guarantees().IsWeak()
 	if hasOtherLoop || hasOtherTimers || hasOtherKeys {
 		return 1
 	}

@@ -36,6 +36,16 @@ func TestOnlyTheRulesThatBearOnARunDecideItsVersion(t *testing.T) {
 	}
 }
 
+func TestSharedKeysBearOnlyOnTheWorkloadsThatShareThem(t *testing.T) {
+	for workload, want := range map[string]int{
+		"register": 1, "versioned-register": 1, "delete": 1, "lasting-watch": 1, "watch": 2, "session": 2,
+	} {
+		fields := `"runtime": "sim", "loop_version": 2, "workload": "` + workload + `"`
+		require.Equal(t, want, migrate(t, fields).RulesVersion, workload)
+		require.Equal(t, 2, migrate(t, fields+`, "shared_keys": true`).RulesVersion, workload)
+	}
+}
+
 func TestADialectMeansAWrittenSchedule(t *testing.T) {
 	require.True(t, migrate(t, `"dialect": 2`).WrittenSchedule)
 	require.False(t, migrate(t, ``).WrittenSchedule)
