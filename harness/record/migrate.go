@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"senkei/harness/record/recovery"
 	"senkei/harness/record/rundir"
 	"senkei/internal/base/logline"
 )
@@ -45,6 +46,7 @@ func (s StoredTest) Migrate() Record {
 	t.Replay = migrateCommand(t.Replay)
 	t.migrateTexts()
 	t.migrateNotes()
+	t.migrateGaps()
 	return t
 }
 
@@ -80,6 +82,20 @@ func (t *Record) migrateNotes() {
 	}
 	if slices.Contains(t.Problems, EarlyStopText) {
 		t.NoteKinds = []Note{{Kind: EarlyStopNote, Text: EarlyStopText}}
+	}
+}
+
+// migrateGaps marks the conclusive gaps of a run that recorded neither that fact nor the sizes of its files. On virtual
+// time, such a gap is conclusive if it is about all nodes.
+func (t *Record) migrateGaps() {
+	if t.FileSizes != nil || !t.Traits().SimulatesPrograms() {
+		return
+	}
+
+	t.Recovery.Gaps = slices.Clone(t.Recovery.Gaps)
+	for i, g := range t.Recovery.Gaps {
+		isAboutAll := len(g.Nodes) == 0 || len(g.Nodes) >= len(t.SurvivingClientNodes())
+		t.Recovery.Gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Unresponsive
 	}
 }
 

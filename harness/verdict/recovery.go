@@ -47,27 +47,12 @@ func writesAfterHealing(r Recorded) (checker.Property, error) {
 
 // evidenceAfterHealing checks that nothing else that worked before the faults was missing after them.
 func evidenceAfterHealing(r Recorded) (checker.Property, error) {
-	found := r.Test.Recovery
-	found.Gaps = gapsOf(r.Test)
-	if len(found.Gaps) == 0 {
+	if len(r.Test.Recovery.Gaps) == 0 {
 		return nil, nil
 	}
 	return asProperty(metadataProperty{liveness.GapsProperty, func() checker.Verdict {
-		return liveness.CheckGaps(found, r.evidenceAfterFaults())
+		return liveness.CheckGaps(r.Test.Recovery, r.evidenceAfterFaults())
 	}})
-}
-
-// gapsOf returns the run's gaps. Earlier releases did not record which are conclusive, nor the sizes of their files. On
-// virtual time, their gap counts as conclusive if it is about all nodes.
-func gapsOf(t record.Record) recovery.Gaps {
-	gaps := slices.Clone(t.Recovery.Gaps)
-	if t.FileSizes == nil && t.Traits().SimulatesPrograms() {
-		for i, g := range gaps {
-			isAboutAll := len(g.Nodes) == 0 || len(g.Nodes) >= len(t.SurvivingClientNodes())
-			gaps[i].Conclusive = isAboutAll && g.Kind != recovery.Unresponsive
-		}
-	}
-	return gaps
 }
 
 func isBuiltIn(w workloads.Workload) bool {
