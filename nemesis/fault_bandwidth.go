@@ -3,7 +3,6 @@ package nemesis
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -110,6 +109,8 @@ const (
 	kbpsAlwaysReached = 4000
 	// rateNoise is the factor by which two measurements of a healthy link may differ.
 	rateNoise = 4
+	// healthyBursts is how often a link is measured before its limit.
+	healthyBursts = 3
 	// kbpsCrowded is a rate that little more than the nodes' heartbeats can use up.
 	kbpsCrowded = 64
 )
@@ -119,7 +120,9 @@ func crowdsOutProbes(kbps int) bool { return 0 < kbps && kbps <= kbpsCrowded }
 
 // healthyRates holds the rates of a fault's links before their bandwidth was limited. All copies of a bound fault share
 // it. It is nil if the limit is so low that no comparison is needed.
-type healthyRates struct{ links []cluster.LinkResult }
+type healthyRates struct {
+	kbps map[cluster.Link]int // 0 if every burst arrived at once
+}
 
 func newHealthyRates(kbps int) *healthyRates {
 	if kbps <= kbpsAlwaysReached {
@@ -129,13 +132,28 @@ func newHealthyRates(kbps int) *healthyRates {
 }
 
 // measure records the rates of the links, which must not be limited yet.
+//
+// A receiver that is scheduled late finds a whole burst waiting, and measures a rate that the healed link cannot repeat.
+// So each link keeps the slowest of several bursts.
 func (h *healthyRates) measure(ctx context.Context, c cluster.Cluster, links []cluster.Link, kbps int) error {
 	if h == nil || len(links) == 0 {
 		return nil
 	}
-	return With(c, "measure the healthy links", func(tester cluster.LinkTester) (err error) {
-		h.links, err = tester.TestLinks(ctx, links, bandwidthTest(kbps))
-		return err
+
+	return With(c, "measure the healthy links", func(tester cluster.LinkTester) error {
+		h.kbps = map[cluster.Link]int{}
+		for range healthyBursts {
+			results, err := tester.TestLinks(ctx, links, bandwidthTest(kbps))
+			if err != nil {
+				return err
+			}
+			for _, r := range results {
+				if slowest := h.kbps[r.Link]; slowest == 0 || (r.Rate > 0 && r.Rate < slowest) {
+					h.kbps[r.Link] = r.Rate
+				}
+			}
+		}
+		return nil
 	})
 }
 
@@ -146,11 +164,11 @@ func (h *healthyRates) explains(r cluster.LinkResult) bool {
 		return false
 	}
 
-	i := slices.IndexFunc(h.links, func(before cluster.LinkResult) bool { return before.Link == r.Link })
-	if i < 0 {
+	before, wasMeasured := h.kbps[r.Link]
+	if !wasMeasured {
 		return r.Rate > kbpsAlwaysReached
 	}
-	return h.links[i].Rate > 0 && h.links[i].Rate <= rateNoise*r.Rate
+	return before > 0 && before <= rateNoise*r.Rate
 }
 
 func (f Bandwidth) Check() error {

@@ -13,12 +13,19 @@ import (
 type ratedCluster struct {
 	recordingCluster
 	kbps int
+	// firstKbps are the rates of the first tests, which kbps follows.
+	firstKbps []int
 }
 
 func (c *ratedCluster) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
+	kbps := c.kbps
+	if len(c.firstKbps) > 0 {
+		kbps, c.firstKbps = c.firstKbps[0], c.firstKbps[1:]
+	}
+
 	var results []cluster.LinkResult
 	for _, l := range links {
-		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Rate: c.kbps})
+		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Rate: kbps})
 	}
 	return results, nil
 }
@@ -45,5 +52,19 @@ func TestAHealedLinkIsComparedWithTheHealthyOne(t *testing.T) {
 			_, err = Confirm(t.Context(), links, bound, Healed)
 			require.Equal(t, c.healed, err == nil, "%s, %+v: %v", f, c, err)
 		}
+	}
+}
+
+// A receiver that was not scheduled finds a whole burst waiting, and measures far more than the link carries, or no rate.
+func TestABurstThatWasReadLateIsNotTakenForTheHealthyRate(t *testing.T) {
+	const healthy = 300_000
+	for _, first := range [][]int{{20 * healthy}, {0}, {healthy, 0, 20 * healthy}} {
+		bound, err := Bandwidth{Route: Route{Targets: Targets{Spec: All}}, Kbps: kbpsMax}.Bind(view(3, 1))
+		require.NoError(t, err)
+		links := &ratedCluster{kbps: healthy, firstKbps: first}
+		require.NoError(t, bound.Inject(t.Context(), links))
+
+		_, err = Confirm(t.Context(), links, bound, Healed)
+		require.NoError(t, err, first)
 	}
 }
