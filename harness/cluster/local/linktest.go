@@ -33,10 +33,28 @@ func (c *Cluster) TestLinks(
 		if c.links[l] == nil {
 			return cluster.LinkResult{}, fmt.Errorf("test the link %s to %s: no such link", l.From, l.To)
 		}
-		result, err := testLink(ctx, c.links[l], t)
+		result, err := testLinkAcrossFlaps(ctx, c.links[l], t)
 		result.Link, result.Around = l, bypassing[l]
 		return result, err
 	})
+}
+
+// flapTestsMax bounds the tests of a flapping link for one result.
+const flapTestsMax = 4
+
+// testLinkAcrossFlaps measures a link that may flap. A stream ends at its first gap, so a test that begins while the link
+// is cut receives nothing, even after the link has been mended. Such a test is repeated.
+func testLinkAcrossFlaps(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkResult, error) {
+	shape := l.shaped.Load()
+	// A delay that outlasts the test leaves every repetition empty too.
+	mayRepeat := shape != nil && shape.traffic.Flap > 0 && shape.traffic.Delay < t.Wait
+
+	for tests := 1; ; tests++ {
+		result, err := testLink(ctx, l, t)
+		if err != nil || result.Received > 0 || !mayRepeat || tests == flapTestsMax {
+			return result, err
+		}
+	}
 }
 
 // testLink measures one link. It sets up a sender and a receiver, and relays packets between them under the
