@@ -2,6 +2,7 @@ package faultranges
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -44,13 +45,16 @@ func TestExtremeFaultsAreConfirmedAndHealedOnRealNodes(t *testing.T) {
 			t.Parallel()
 
 			sys, rt := referenceOn(t, runtime)
+			var failures []error // reported after the times, so that the end of the output has them
 			err := setupcheck.Faults(t.Context(), sys, rt, 3, extremes(), func(r proving.Row) {
-				assert.NoError(t, r.Failed, r.Fault)
+				if r.Failed != nil {
+					failures = append(failures, fmt.Errorf("%s: %w", r.Fault, r.Failed))
+				}
 				if r.Unsupported == nil {
 					t.Logf("%s: confirmed in %v, healed in %v", r.Fault, r.Inject+r.See, r.Heal+r.SeeHealed)
 				}
 			})
-			require.NoError(t, err)
+			require.NoError(t, errors.Join(append(failures, err)...))
 		})
 	}
 }
