@@ -17,7 +17,7 @@
 //   - lock: Mutex, OwnedMutex, FencedLock, Lease and Semaphore
 //   - sum: Counter and Bank
 //   - uniqueid: IDs
-//   - store: Store
+//   - txnstore: Store
 //
 // The families share four packages. Package inspect classifies operations, decision checks an inferred order against
 // real time, prose builds sentences, and collection explains lost and repeated elements.

@@ -6,7 +6,7 @@ import (
 )
 
 // This file judges a violation in a compressed history that lacks its end. Such a history is never valid; see
-// [judge.Evidence.Missing].
+// [parallel.Evidence.Missing].
 //
 // Linearizability and the isolation levels are safety properties: no later event undoes a violation. So a violation
 // stands if the part that was read is a prefix of the history in time. It does not if the lost part may hold earlier

@@ -30,7 +30,7 @@ type checkedRun struct {
 	history  history.History
 }
 
-// Check checks a recorded Maelstrom run with verdict.Check, and supplies the checks and the annotation in o.
+// Check checks a recorded Maelstrom run with verdict.Judge, and supplies the checks and the annotation in o.
 // In addition, it writes results.edn and history.edn, and adds the messages around a violation to the report.
 func Check(ctx context.Context, dir harness.Dir, o verdict.Options) (harness.Result, error) {
 	j := checkedRun{dir: dir}
