@@ -46,8 +46,8 @@ const flapTestsMax = 4
 // is cut receives nothing, even after the link has been mended. Such a test is repeated.
 func testLinkAcrossFlaps(ctx context.Context, l *link, t cluster.LinkTest) (cluster.LinkResult, error) {
 	shape := l.shaped.Load()
-	// A delay that outlasts the test leaves every repetition empty too.
-	mayRepeat := shape != nil && shape.traffic.Flap > 0 && shape.traffic.Delay < t.Wait
+	// A repetition begins as the link is mended. With a long delay, its packets may be due in the next cut, every time.
+	mayRepeat := shape != nil && 2*shape.traffic.Delay < shape.traffic.Flap
 
 	for tests := 1; ; tests++ {
 		result, err := testLink(ctx, l, t)
