@@ -3,6 +3,7 @@ package nemesis
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"senkei/harness/cluster"
@@ -151,6 +152,11 @@ func (h *healthyRates) measure(ctx context.Context, c cluster.Cluster, links []c
 				if slowest := h.kbps[r.Link]; slowest == 0 || (r.Rate > 0 && r.Rate < slowest) {
 					h.kbps[r.Link] = r.Rate
 				}
+			}
+
+			// A burst that loses a packet waits for seconds, which the confirmation of the fault would lack.
+			if slices.ContainsFunc(results, func(r cluster.LinkResult) bool { return r.Received < r.Sent }) {
+				break
 			}
 		}
 		return nil

@@ -15,6 +15,7 @@ type ratedCluster struct {
 	kbps int
 	// firstKbps are the rates of the first tests, which kbps follows.
 	firstKbps []int
+	lost      int // packets of each test
 }
 
 func (c *ratedCluster) TestLinks(_ context.Context, links []cluster.Link, t cluster.LinkTest) ([]cluster.LinkResult, error) {
@@ -25,7 +26,7 @@ func (c *ratedCluster) TestLinks(_ context.Context, links []cluster.Link, t clus
 
 	var results []cluster.LinkResult
 	for _, l := range links {
-		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets, Rate: kbps})
+		results = append(results, cluster.LinkResult{Link: l, Sent: t.Packets, Received: t.Packets - c.lost, Rate: kbps})
 	}
 	return results, nil
 }
@@ -67,4 +68,12 @@ func TestABurstThatWasReadLateIsNotTakenForTheHealthyRate(t *testing.T) {
 		_, err = Confirm(t.Context(), links, bound, Healed)
 		require.NoError(t, err, first)
 	}
+}
+
+func TestABurstThatLosesPacketsIsNotRepeated(t *testing.T) {
+	bound, err := Bandwidth{Route: Route{Targets: Targets{Spec: All}}, Kbps: kbpsMax}.Bind(view(3, 1))
+	require.NoError(t, err)
+	links := &ratedCluster{firstKbps: []int{1, 2, 3}, lost: 1}
+	require.NoError(t, bound.Inject(t.Context(), links))
+	require.Equal(t, []int{2, 3}, links.firstKbps)
 }
