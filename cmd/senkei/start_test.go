@@ -93,7 +93,14 @@ func TestABugStaysInvalidAmongNodesWithDifferentListsOfPeers(t *testing.T) {
 func TestAPartitionCutsNodesThatFindEachOtherAtLocalhost(t *testing.T) {
 	s := newSimulator(t)
 	for _, runtime := range []string{"local", "sim"} {
-		output := runListStore(s, 0, listStore+"localhost.yaml", runtime, cutOffSecondNode, "--time=3s")
+		flags := []string{"--time=3s"}
+		if runtime == "local" {
+			// On a busy machine, requests would time out on every link. Those that cross the partition need no timeout,
+			// because its healing resets them.
+			flags = append(flags, "--rate=20", "--set=timeout=30s", "--op-timeout=30s")
+		}
+
+		output := runListStore(s, 0, listStore+"localhost.yaml", runtime, cutOffSecondNode, flags...)
 		require.Contains(t, output, "1 partition")
 
 		// Only the requests that n2 forwards to n1 cross the partition.

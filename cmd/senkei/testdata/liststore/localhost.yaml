@@ -1,10 +1,11 @@
 system: liststore
 promise: {consistency: linearizable}
+vars: {timeout: 300ms}
 ports: {client: peer+1, peer: [8010, 8020, 8030]}
 processes:
   server:
     package: .
-    args: ["-id={{.Number}}", '-peers={{range .Nodes}}localhost:{{$.AnnouncedPort "peer" .}},{{end}}']
+    args: ["-id={{.Number}}", "-timeout={{.Vars.timeout}}", '-peers={{range .Nodes}}localhost:{{$.AnnouncedPort "peer" .}},{{end}}']
 ready: [{tcp: client}]
 objects:
   register:

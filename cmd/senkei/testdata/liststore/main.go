@@ -27,6 +27,7 @@ var (
 	gossip  = flag.Bool("gossip", false, "send this node's own entry along with each forwarded request")
 	strict  = flag.Duration("strict", 0, "after this time, drop the requests of nodes that have another list of peers")
 	lossy   = flag.Duration("lossy", 0, "after this time, drop all requests")
+	timeout = flag.Duration("timeout", 300*time.Millisecond, "how long to wait for another node")
 )
 
 var started = time.Now()
@@ -35,7 +36,7 @@ var started = time.Now()
 func isDue(after time.Duration) bool { return after > 0 && time.Since(started) > after }
 
 // client makes a connection for each request, so none stays open for a test to see.
-var client = http.Client{Timeout: 300 * time.Millisecond, Transport: &http.Transport{DisableKeepAlives: true}}
+var client = http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -114,6 +115,7 @@ func forwarder(own, to string) http.HandlerFunc {
 
 func main() {
 	flag.Parse()
+	client.Timeout = *timeout
 	time.Sleep(*delay)
 	all := strings.Split(*peers, ",")
 	own := all[*id-1]
