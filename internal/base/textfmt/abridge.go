@@ -39,10 +39,17 @@ func Abridge(prose string, maxRunes int) string {
 
 // Truncate limits a quotation, such as a store's error, to maxRunes characters. It marks the missing end with "…".
 func Truncate(quotation string, maxRunes int) string {
-	if utf8.RuneCountInString(quotation) <= maxRunes {
+	if len(quotation) <= maxRunes {
 		return quotation
 	}
-	head := string([]rune(quotation)[:maxRunes-1])
+
+	// A quotation may be far longer than the result, so only as much is decoded as one rune too many can take.
+	start := quotation[:min(len(quotation), utf8.UTFMax*(maxRunes+1))]
+	if utf8.RuneCountInString(start) <= maxRunes {
+		return quotation
+	}
+
+	head := string([]rune(start)[:maxRunes-1])
 	if i := strings.LastIndex(head, " "); i >= len(head)/2 {
 		head = head[:i+1]
 	}

@@ -46,3 +46,12 @@ func TestAbridgeKeepsABoundedPrefix(t *testing.T) {
 		require.True(t, strings.HasPrefix(string(text), strings.TrimRight(short, ".…")), "%q", string(text))
 	}
 }
+
+func TestTruncateCountsRunesOfEveryWidth(t *testing.T) {
+	for _, letter := range []string{"a", "é", "線", "𝄞"} {
+		require.Equal(t, strings.Repeat(letter, 5), Truncate(strings.Repeat(letter, 5), 5))
+		for _, length := range []int{6, 7, 1000} {
+			require.Equal(t, strings.Repeat(letter, 4)+"…", Truncate(strings.Repeat(letter, length), 5))
+		}
+	}
+}
