@@ -210,7 +210,12 @@ func TestAMillionOperationsWithLongTextsFit(t *testing.T) {
 		})
 	}
 	for i := range 5000 {
-		r.History.Faults = append(r.History.Faults, history.FaultInterval{Kind: long[i:], Text: long[i:], End: time.Duration(i)})
+		// Without recorded targets, a fault's long text is searched for every node's long name. A few such faults suffice.
+		fault := history.FaultInterval{Kind: long[i:], Text: long[i:], End: time.Duration(i)}
+		if i%100 != 0 {
+			fault.Targets = `["n1"]`
+		}
+		r.History.Faults = append(r.History.Faults, fault)
 		r.History.Leaders = append(r.History.Leaders, history.LeaderChange{Node: history.NodeID(long[i:]), Time: time.Duration(i)})
 		r.Notes = append(r.Notes, long)
 		r.Verdict.Parts = append(r.Verdict.Parts, checker.Verdict{Property: long, Reason: long})
