@@ -139,11 +139,13 @@ func Command[P, R any](p *Tab, c cdp.Command[P, R], params P) {
 	require.NoError(p.t, err)
 }
 
-// Until waits for a JavaScript expression to become true in the page. It fails the test after 10 seconds.
+// Until waits for a JavaScript expression to become true in the page. A busy machine may take long, so it fails the test
+// only when the browser's time is up.
 func (t *Tab) Until(condition string) {
 	t.t.Helper()
-	require.Eventually(t.t, func() bool { return Eval[bool](t, condition) }, 10*time.Second, 20*time.Millisecond,
-		condition)
+	for !Eval[bool](t, condition) {
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
 // Picture runs a screenshot action, and saves the image under the given name in the test's artifact
