@@ -74,10 +74,11 @@ func TestOnlyAsynchronousReplicationLosesWrites(t *testing.T) {
 	var running sync.WaitGroup
 	for i, replication := range []string{"synchronous", "asynchronous"} {
 		running.Go(func() {
-			// On a busy machine the first partition may end before another node has taken over.
+			// On a busy machine the first partition may end before another node has taken over, or before that node
+			// serves. Such a run shows nothing.
 			for _, seconds := range []int{18, 60} {
 				outcomes[i], failures[i] = failOver(senkei, dir, replication, seconds)
-				if failures[i] != nil || outcomes[i].Changes > 0 {
+				if failures[i] != nil || outcomes[i].Changes > 0 && outcomes[i].Verdict != "unknown" {
 					break
 				}
 			}
