@@ -32,6 +32,14 @@ func Available(ctx context.Context) error { return dockerapi.Available(ctx) }
 // To find out, the function has the daemon create a volume, and checks that this process can see the volume's
 // mount point.
 func checkSharesFiles(ctx context.Context, cli *client.Client) error {
+	if _, err := cli.Ping(ctx); err != nil {
+		return dockerapi.ExplainError(err)
+	}
+
+	// The daemon syncs its database for each change of a volume. On a busy disk, that takes longer than ctx allows.
+	ctx, cancel := detachedContext(ctx)
+	defer cancel()
+
 	created, err := cli.VolumeCreate(ctx, volume.CreateOptions{Labels: map[string]string{dockerapi.OwnerLabel: owner.Self()}})
 	if err != nil {
 		return dockerapi.ExplainError(err)

@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/pem"
@@ -155,6 +156,31 @@ func TestDisksAreNotOfferedWhereTheDaemonDoesNotSeeThem(t *testing.T) {
 		}
 		require.True(t, removed.Load())
 	}
+}
+
+func TestDisksAreOfferedWhereTheDaemonIsSlowToWrite(t *testing.T) {
+	ctx, expire := context.WithCancel(t.Context())
+	defer expire()
+	mountpoint := t.TempDir()
+
+	var removed atomic.Bool
+	cli := connect(t, func(w http.ResponseWriter, r *http.Request) {
+		switch r.Method {
+		case http.MethodPost:
+			expire()
+		case http.MethodDelete:
+			removed.Store(true)
+		}
+		fmt.Fprintf(w, `{"Name":"v","Mountpoint":%q}`, mountpoint)
+	})
+
+	require.NoError(t, checkSharesFiles(ctx, cli))
+	require.True(t, removed.Load())
+
+	// A daemon that does not even answer in time gets no volume.
+	removed.Store(false)
+	require.Error(t, checkSharesFiles(ctx, cli))
+	require.False(t, removed.Load())
 }
 
 func TestFaultsThatTheDaemonLacksAreKnown(t *testing.T) {
