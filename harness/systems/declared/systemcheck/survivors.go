@@ -75,14 +75,16 @@ func (v *Validation) guessSurvivorsMistake() string {
 // because a request that was passed on to the dead node may hang long after the failover. It leaves the exchanges of
 // the last attempt that had its whole time.
 func (v *Validation) awaitSurvivors(ctx context.Context, within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, within) // a client program may wait for a leader as it starts
+	deadline := time.Now().Add(within)
+	ctx, cancel := context.WithDeadline(ctx, deadline) // a client program may wait for a leader as it starts
 	defer cancel()
 	timeout := max(defaultOpTimeout, v.d.Times.OpTimeout.Duration)
 
 	var last []declared.Exchange
 	isServed := v.poll(ctx, within, func() bool {
 		server := v.findServer(ctx, timeout)
-		if ctx.Err() == nil {
+		// A connection has its own timer for the deadline, and may fail just before the context is done.
+		if ctx.Err() == nil && time.Now().Before(deadline) {
 			last = v.exchanges
 		}
 		return server != ""
