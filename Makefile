@@ -34,7 +34,7 @@ help:
 
 NODES    ?= 5
 CLIENTS  ?= 10
-TIME     ?= 60s
+TIME     ?=
 NEMESIS  ?=
 SCHEDULE ?=
 WORKLOAD ?=
@@ -45,9 +45,9 @@ BUG      ?=
 # The shell reads the path from the environment, so that it needs no quoting.
 export SCHEDULE
 
-# A schedule replaces NEMESIS. It also has a length of its own, which only a TIME that the user gave overrides.
+# A schedule replaces NEMESIS.
 FAULT_FLAG = $(if $(SCHEDULE),--schedule "$$SCHEDULE",$(if $(NEMESIS),--nemesis $(NEMESIS)))
-TIME_FLAG  = $(if $(and $(SCHEDULE),$(filter file,$(origin TIME))),,--time $(TIME))
+TIME_FLAG  = $(if $(TIME),--time $(TIME))
 SEED_FLAG  = $(if $(SEED),--seed $(SEED))
 BUG_FLAG   = $(if $(BUG),--bug $(BUG))
 

@@ -37,6 +37,8 @@ type Profile struct {
 	Absence time.Duration
 	// Seed decides the random times and faults of a handwritten schedule; see [senkei/nemesis/schedulefile.Read].
 	Seed uint64
+	// SlowsDisks makes the scene power-cut-majority slow the disks before it cuts their power.
+	SlowsDisks bool
 	// Skip leaves faults and scenes out of a mix or a script.
 	Skip Skip
 	// Recover is the store's time to recover, or 0 if that is not known.
@@ -47,6 +49,8 @@ type Profile struct {
 	// that need a restart, and a handwritten schedule must do without them. A drawn schedule still has too many kills, until
 	// it has gone through [Profile.FitCrashStop].
 	CrashStop bool
+	// CrashBefore, if set, is the time before which [Profile.FitCrashStop] plans its first crash, if it can.
+	CrashBefore time.Duration
 	// KeepsNothing is set if a node may restart without its data.
 	KeepsNothing bool
 	// OpTimeout is how long a client waits for an answer, or 0 if that is not known.

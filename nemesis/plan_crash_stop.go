@@ -86,7 +86,10 @@ func newCrashPlanner(rng *rand.Rand, p Profile) *crashPlanner {
 // election, which two survivors of three cannot hold while either is away.
 func (c *crashPlanner) drawFirstCrash(s Schedule) int {
 	horizon := c.Duration
-	if slices.ContainsFunc(s, func(step Step) bool { return step.Scene != "" }) {
+	switch {
+	case c.CrashBefore > 0:
+		horizon = c.CrashBefore - 1
+	case slices.ContainsFunc(s, func(step Step) bool { return step.Scene != "" }):
 		horizon /= 3 // scenes fall behind their plan, and the later ones are never played
 	}
 	moment := time.Duration(c.rng.Int64N(int64(horizon) + 1))

@@ -98,7 +98,7 @@ func printScenes(out io.Writer, mixes []scenes.Mix) {
 	fmt.Fprintln(out)
 
 	terminal.PrintLine(out, "Each line is a scene: a short sequence of faults, which may come several times. It waits until the "+
-		"store serves again, so the run may not reach them all. --verbose lists every fault.")
+		"store serves again, so a run with a short --time may not reach them all. --verbose lists every fault.")
 }
 
 // printSteps prints a table of the steps, for a run that ends at the given time.
@@ -237,6 +237,8 @@ type planJSON struct {
 	Runtime string           `json:"runtime"`
 	Seed    uint64           `json:"seed"`
 	Time    harness.Duration `json:"time"`
+	// TimeMin is set if Time is only a limit; see [harness.Test.TimeMin].
+	TimeMin harness.Duration `json:"time_min,omitzero"`
 	// Steps are in the syntax of a schedule file, in the order of their numbers.
 	Steps    []string `json:"steps"`
 	Notes    []string `json:"notes,omitempty"`
@@ -247,7 +249,7 @@ type planJSON struct {
 func printPlanJSON(out io.Writer, p runsetup.Preview) error {
 	plan := planJSON{
 		Runtime: cmdline.RuntimeName(p.Test.Runtime), Seed: p.Test.Seed, Time: p.Test.Time, Steps: []string{},
-		Notes: p.Notes, Command: p.Test.Replay,
+		TimeMin: p.Test.TimeMin, Notes: p.Notes, Command: p.Test.Replay,
 	}
 	if p.Obstacle != nil {
 		plan.Obstacle = p.Obstacle.Error()

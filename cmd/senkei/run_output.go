@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -61,8 +60,8 @@ func describeTest(t harness.Test, why string) string {
 	if t.HasOnlyProgram() {
 		load = "only the workload program"
 	}
-	return fmt.Sprintf("%s on %s (%s), %s for %v, %s, seed %d",
-		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, load, time.Duration(t.Time), kinds, t.Seed)
+	return fmt.Sprintf("%s on %s (%s), %s for %s, %s, seed %d",
+		describeNodes(t), cmdline.RuntimeName(t.Runtime), why, load, t.DescribeLength(), kinds, t.Seed)
 }
 
 // describeNodes describes a test's cluster, as in "3 × etcd" or "patroni.yaml with 3 × etcd and 3 × pg".
@@ -87,7 +86,7 @@ type runPrinter struct {
 
 func newRunPrinter(cmd *cobra.Command, plan *runcommand.Prepared) experiment.Observer {
 	out := cli.TextOutput(cmd)
-	meter := terminal.NewRunProgress(out, time.Duration(plan.Test.Time))
+	meter := terminal.NewRunProgress(out, plan.Test)
 	return plan.WithWarnings(runPrinter{out: out, meter: meter, plan: plan, verbose: cli.IsVerbose(cmd)}, out)
 }
 

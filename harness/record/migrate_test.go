@@ -46,6 +46,20 @@ func TestSharedKeysBearOnlyOnTheWorkloadsThatShareThem(t *testing.T) {
 	}
 }
 
+func TestTheOrderOfScenesBearsOnlyOnSimulatedDefaultRuns(t *testing.T) {
+	for fields, want := range map[string]bool{
+		`"runtime": "virtual", "profile": "default", "rules_version": 3`: true,
+		`"runtime": "virtual", "profile": "default", "rules_version": 2`: false,
+		`"runtime": "virtual", "profile": "mixed", "rules_version": 2`:   true,
+		`"runtime": "docker", "profile": "default", "rules_version": 2`:  true,
+		`"runtime": "virtual", "profile": "mixed", "rules_version": 1`:   false,
+		`"runtime": "virtual", "profile": "mixed", "rules_version": 4`:   false,
+	} {
+		test := migrate(t, fields)
+		require.Equal(t, want, test.HasCurrentRules(test.RulesVersion), fields)
+	}
+}
+
 func TestADialectMeansAWrittenSchedule(t *testing.T) {
 	require.True(t, migrate(t, `"dialect": 2`).WrittenSchedule)
 	require.False(t, migrate(t, ``).WrittenSchedule)

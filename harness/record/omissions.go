@@ -5,6 +5,7 @@ import (
 
 	"senkei/history"
 	"senkei/internal/base/textfmt"
+	"senkei/nemesis"
 )
 
 // Omission is something that a run did not test.
@@ -22,6 +23,10 @@ const (
 	DeletesOmission    = "deletes"
 	operationsOmission = "operations"
 )
+
+// DefaultRunFlag is the flag of a [Remedy] that asks for a whole default run. That run chooses its own length, so the flag
+// also replaces --time.
+const DefaultRunFlag = "--profile=" + nemesis.DefaultMix
 
 // Remedy says how to test an [Omission].
 type Remedy struct {

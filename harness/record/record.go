@@ -6,14 +6,22 @@ import (
 	"senkei/harness/cluster"
 	"senkei/harness/record/facts"
 	"senkei/history"
+	"senkei/nemesis"
 )
 
 // RulesVersion numbers the rules by which the clients and the faults of a run act. Every run follows the current rules. A
 // failure that was recorded under other rules may be out of their reach, so its absence confirms no fix.
 //
 // Raise it when the same input and the same answers of a store lead to other requests or faults. Every saved scenario must
-// then be measured again.
-const RulesVersion = 2
+// then be measured again, unless [Test.HasCurrentRules] exempts it.
+const RulesVersion = 3
+
+// HasCurrentRules reports whether the given version of the rules plays t as the current one does.
+func (t Test) HasCurrentRules(version int) bool {
+	// Version 2 differs only in the order of the default scenes. A replay on real nodes has the recorded order.
+	ordersScenes := t.Profile == nemesis.DefaultMix && t.Traits().SimulatesPrograms()
+	return version == RulesVersion || version == 2 && !ordersScenes
+}
 
 // Record is the content of test.json: a run's input, and how the run went. The runner writes the file when it starts,
 // and again with the outcome when it ends. The verdict is made from it, so a run can be checked again at any time.

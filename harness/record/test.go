@@ -95,7 +95,10 @@ type Test struct {
 	// LevelSummary names the requested, promised and checked isolation levels, for display.
 	LevelSummary string   `json:"judged,omitempty"`
 	Time         Duration `json:"time"` // length of the main phase, in which clients run under faults
-	OpTimeout    Duration `json:"op_timeout"`
+	// TimeMin, if set, makes Time only the limit of a run with the default scenes. Its main phase ends once it has lasted
+	// for TimeMin, and has played every scene.
+	TimeMin   Duration `json:"time_min,omitzero"`
+	OpTimeout Duration `json:"op_timeout"`
 	// The timing of faults. Hold is the mean duration of a randomly generated fault, and Interval is the
 	// mean time between such faults. Recover is how long the store may take to recover after the last fault
 	// is healed. For each, 0 selects a default that suits most stores.

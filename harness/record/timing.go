@@ -2,9 +2,11 @@ package record
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"senkei/harness/record/polling"
+	"senkei/nemesis"
 )
 
 // DefaultRecoveryTime is the default of [Test.RecoveryTime]. A healthy store needs about a second to follow one leader after
@@ -16,6 +18,19 @@ const InspectInterval = time.Second
 
 // StallTime is how long requests or polls may fail after the faults, before Senkei suspects its own clients.
 const StallTime = 2 * time.Second
+
+// EndsWithScenes reports whether the main phase ends once every scene has been played; see [Test.TimeMin].
+func (t Test) EndsWithScenes() bool {
+	return 0 < t.TimeMin && t.TimeMin < t.Time && t.Profile == nemesis.DefaultMix
+}
+
+// DescribeLength returns the planned length of the main phase, such as "20s" or "1m0s to 3m0s".
+func (t Test) DescribeLength() string {
+	if t.EndsWithScenes() {
+		return fmt.Sprintf("%v to %v", time.Duration(t.TimeMin), time.Duration(t.Time))
+	}
+	return time.Duration(t.Time).String()
+}
 
 // RecoveryTime returns how long the store may take to serve once no fault is in force.
 func (t Test) RecoveryTime() time.Duration {

@@ -20,7 +20,8 @@ import (
 // recovery; and the last checks of a workload program. On real nodes, each phase ends as soon as it can show nothing
 // more.
 
-const phaseDriving = "driving"
+// PhaseDriving is the [Snapshot.Phase] until the main phase is over.
+const PhaseDriving = "driving"
 
 // unparsedTimeout is how long the first phase lasts at least, if none of the store's answers can be understood.
 const unparsedTimeout = 2 * time.Second
@@ -109,7 +110,7 @@ func (r *run) stopFaults() {
 func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (serves bool, _ error) {
 	if r.test.HasOnlyProgram() {
 		over := func() bool { return r.poller.hasRecovered(0) || r.nodesHaveExited() }
-		err := r.drive(ctx, phaseDriving, r.test.RecoveryTime(), over)
+		err := r.drive(ctx, PhaseDriving, r.test.RecoveryTime(), over)
 		return r.poller.hasRecovered(0), err
 	}
 	if !followsStore(r.test) {
@@ -119,11 +120,11 @@ func (r *run) awaitFirstSuccess(ctx context.Context, replies *replyCounter) (ser
 		hopeless := replies.isHopeless() && r.cluster.Now() >= unparsedTimeout
 		return r.loop.Counts().OK > 0 || hopeless || r.nodesHaveExited()
 	}
-	err := r.drive(ctx, phaseDriving, r.test.RecoveryTime(), over)
+	err := r.drive(ctx, PhaseDriving, r.test.RecoveryTime(), over)
 
 	// A client program's first answer is part of its start, which may take longer than the store's recovery.
 	if err == nil && replies.areProgramsSilent() && !r.test.Traits().SimulatesPrograms() {
-		err = r.drive(ctx, phaseDriving, traits.ProgramStartTimeout, over)
+		err = r.drive(ctx, PhaseDriving, traits.ProgramStartTimeout, over)
 	}
 	if err == nil && replies.areProgramsSilent() && !r.nodesHaveExited() {
 		r.note(record.SymptomNote, "the client program answered nothing in time, so Senkei kept killing and replacing it; "+
@@ -144,6 +145,9 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		r.outcome.Time += r.outcome.StartUp
 		s = delayed(s, late)
 		r.outcome.Expect = s.Expectations()
+		if r.test.EndsWithScenes() {
+			r.injector.EndWithScenes(late + time.Duration(r.test.TimeMin))
+		}
 	}
 	for _, step := range s {
 		r.injector.Add(step)
@@ -165,7 +169,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 		}
 		return calmSince > 0 || r.injector.PlayedOut() || lostANode() || r.nodesHaveExited()
 	}
-	if err := r.drive(ctx, phaseDriving, time.Duration(r.outcome.Time), nothingToLearn); err != nil {
+	if err := r.drive(ctx, PhaseDriving, time.Duration(r.outcome.Time), nothingToLearn); err != nil {
 		return 0, err
 	}
 
@@ -173,7 +177,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	isDecided := func() bool { return !r.injector.TestsPromise() || nothingToLearn() }
 	if !isDecided() {
 		limit := r.cluster.Now() + scenes.AvailabilityRunTime(r.test.RecoveryTime())
-		err := r.drive(ctx, phaseDriving, limit, isDecided)
+		err := r.drive(ctx, PhaseDriving, limit, isDecided)
 		r.outcome.Time = record.Duration(r.cluster.Now())
 		if err != nil || calmSince > 0 {
 			return calmSince, err
@@ -192,7 +196,7 @@ func (r *run) runMainPhase(ctx context.Context, s nemesis.Schedule) (calmSince t
 	faultsTested := func() bool {
 		return r.test.Traits().InProcess || r.test.MaySkipFaults() || !r.injector.Owes(r.test.Nemesis)
 	}
-	return 0, r.drive(ctx, phaseDriving, r.cluster.Now()+healTimeout, faultsTested)
+	return 0, r.drive(ctx, PhaseDriving, r.cluster.Now()+healTimeout, faultsTested)
 }
 
 // delayed returns a copy of s in which every step that begins at a time begins later.

@@ -11,6 +11,7 @@ import (
 	"senkei/harness/record/facts"
 	"senkei/nemesis"
 	"senkei/nemesis/scenes"
+	"senkei/workloads"
 )
 
 // Plan draws the fault schedule of t from its seed. [senkei/harness.Plan] describes the arguments.
@@ -33,7 +34,23 @@ func Plan(t record.Test, all nemesis.Table, offers cluster.Offers) (nemesis.Sche
 			s[i].Fault = t.Skip.Adapt(crash)
 		}
 	}
+
+	// The run may end before the plays that follow the first round, so its only kill must not be among them.
+	if t.EndsWithScenes() {
+		p.CrashBefore = firstRoundEnd(s)
+	}
 	return p.FitCrashStop(rng, s)
+}
+
+// firstRoundEnd returns the planned start of the first play that comes after every scene of s has had one.
+func firstRoundEnd(s nemesis.Schedule) (end time.Duration) {
+	var seen []string
+	for _, play := range playsOf(s) {
+		if !slices.Contains(seen, play.Scene) && play.Last < len(s) {
+			seen, end = append(seen, play.Scene), s[play.Last].At
+		}
+	}
+	return end
 }
 
 // faultProfile returns the parameters with which t's faults are drawn.
@@ -48,8 +65,8 @@ func faultProfile(t record.Test, all nemesis.Table, offers cluster.Offers) (neme
 		KeepsNothing:   t.Crash == record.KeepsNothing,
 		OpTimeout:      time.Duration(t.OpTimeout),
 	}
-	if t.Profile == nemesis.DefaultMix && !t.CanTestMajority() {
-		p.Skip = append(slices.Clip(p.Skip), scenes.Availability)
+	if t.Profile == nemesis.DefaultMix {
+		p.Skip = slices.Concat(p.Skip, needlessScenes(t, p))
 	}
 	if t.Profile != "" || len(t.Nemesis) == 0 {
 		return p, nil
@@ -67,6 +84,32 @@ func faultProfile(t record.Test, all nemesis.Table, offers cluster.Offers) (neme
 	// Aim the first fault of each kind at the leader, so that even a short run tests a failover.
 	p.LeaderFirst = true
 	return p, nil
+}
+
+// needlessScenes returns the default scenes that are not worth their time in the test t.
+func needlessScenes(t record.Test, p nemesis.Profile) nemesis.Skip {
+	if !t.CanTestMajority() {
+		return nemesis.Skip{scenes.Availability}
+	}
+
+	// All but two of the scenes aim at a leader and its followers. If the store consists of those, and gets all these scenes,
+	// the other two find next to nothing of their own.
+	isLeaderWithFollowers := p.KnowsLeader() && len(t.Nodes) >= 3 && len(t.Roles) < 2
+	getsAimedScenes := !p.CrashStop && len(t.Skip) == 0 && p.Has("partition") && p.Has("pause")
+	hasSpareTime := !t.EndsWithScenes() && p.Duration >= scenes.LongRunTime
+	switch {
+	case !isLeaderWithFollowers || !getsAimedScenes || hasSpareTime:
+		return nil
+	case mayTakeLocks(t):
+		return nemesis.Skip{scenes.RandomScene}
+	}
+	return nemesis.Skip{scenes.RandomScene, scenes.LockScene}
+}
+
+// mayTakeLocks reports whether the clients of t take locks, or follow a user's own workload, of which that is not known.
+func mayTakeLocks(t record.Test) bool {
+	w, err := workloads.Named(t.Workload)
+	return err != nil || record.TakesLocks(w)
 }
 
 // drawSchedule draws from the mix with the given name or, if that is empty, from all of p.Kinds.

@@ -12,6 +12,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/nodelog"
 	"senkei/harness/record/rundir"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 )
 
@@ -43,6 +44,8 @@ type Snapshot struct {
 	Noticed    []Violation
 	// OnlyProgram is set once a workload program has taken the place of Senkei's clients. The Counts then stay zero.
 	OnlyProgram bool
+	// Scenes says how far the run has got through its scenes. It is zero unless the run is in its main phase.
+	Scenes loop.SceneProgress
 }
 
 // Violation identifies a key whose history was found invalid while the run was in progress. It is
@@ -229,6 +232,10 @@ func (p *progress) snapshot(now time.Duration, noticed []Violation) Snapshot {
 		Healing: r.injector.Healing(), HealErrors: r.injector.Unhealed(),
 		Led: r.poller.leaders, Leader: r.poller.currentLeader(), Term: r.poller.storeTerm(),
 		Violations: p.violations, Noticed: noticed, OnlyProgram: r.test.HasOnlyProgram() && r.programs.hasBegun,
+	}
+
+	if p.phase == PhaseDriving {
+		s.Scenes = r.injector.SceneProgress()
 	}
 
 	for _, n := range r.test.Nodes {

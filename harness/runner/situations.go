@@ -6,6 +6,7 @@ import (
 
 	"senkei/harness/cluster"
 	"senkei/harness/runner/internal/situation"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 	"senkei/nemesis"
 	"senkei/workloads"
@@ -23,8 +24,8 @@ func (r *run) trackSituations(w workloads.Workload) *situation.Tracker {
 		r.injector.Answered(all, now)
 	}
 	r.injector.OnFaults(tracker.SetFaults)
-	if r.test.Profile == nemesis.DefaultMix && followsStore(r.test) && !r.test.HasOnlyProgram() {
-		r.injector.PreferScenes(func(scene string, plays int) bool { return r.needsPlay(w, scene, plays) })
+	if r.test.Profile == nemesis.DefaultMix && followsStore(r.test) {
+		r.injector.PrioritizeScenes(func(scene string, tally loop.SceneTally) loop.Priority { return r.priorityOf(w, scene, tally) })
 	}
 	return tracker
 }

@@ -105,7 +105,7 @@ func (r *run) noteStalledWrites() {
 	calmSince, _ := r.injector.Stalled()
 	isWaiting := false
 	switch r.progress.phase {
-	case phaseDriving:
+	case PhaseDriving:
 		isWaiting = r.injector.Idle()
 	case phaseRecovering, phaseFinalReads:
 		isWaiting = !r.successes.anySince(time.Duration(r.outcome.Healed))

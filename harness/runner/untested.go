@@ -54,7 +54,8 @@ func (r *run) listOmissions(p Parts) []record.Omission {
 
 		Basics: r.situations.Basics(), Applied: r.injector.Seen(), Played: r.outcome.Played, Misaimed: r.injector.MisaimedScenes(),
 		Succeeded: r.succeeded, Snapshots: r.poller.log.counts.Snapshots, Situations: r.outcome.Situations,
-		FirstDelete: r.successes.firstDelete,
+		FirstDelete: r.successes.firstDelete, EndedByItself: t.EndsWithScenes() && r.injector.PlayedOut(),
+		MetCrashPoint: r.injector.HasFired("crash"),
 	}
 	if !t.HasOnlyProgram() {
 		ended.Clients, ended.ClientsMin = t.Clients, t.ClientsMin()

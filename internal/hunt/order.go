@@ -21,12 +21,12 @@ const (
 	maintenance
 	singleNode
 	singleNodeCrashPoints
+	slowDisks
 	longIsolation
 	protocolScenes
 	ownFaults
 	otherObjects
 	lateScenes
-	lateDiskScenes
 	otherCrashPoints
 	otherWorkloads
 	unlikelyCrashPoints
@@ -87,6 +87,9 @@ var order = [stageCount]stageRules{
 	maintenance:           {wait: 6, needsVolume: true},
 	singleNode:            {onSingleNode: []string{"power-cut-all-twice"}},
 	singleNodeCrashPoints: {},
+	slowDisks: {scenes: []scene{
+		{name: "power-cut-majority", family: powerCuts, needsDisks: true, twice: true},
+	}},
 	longIsolation: {needsVolume: true, forcesSnapshot: true, scenes: []scene{
 		{name: "lag-follower-kill-leader"},
 		{name: "isolate-leader-long", family: partitions},
@@ -115,9 +118,6 @@ var order = [stageCount]stageRules{
 		{name: "elect-restarted-follower", twice: true},
 		{name: "kill-pause-partition", family: pauses},
 	}},
-	lateDiskScenes: {scenes: []scene{
-		{name: "power-cut-majority", family: powerCuts, needsDisks: true},
-	}},
 	otherCrashPoints:    {needsVolume: true},
 	otherWorkloads:      {onOthers: []string{"kill-leader-hold-locks", "kill-all-twice", "isolate-leader-reads"}},
 	unlikelyCrashPoints: {needsVolume: true},
@@ -140,7 +140,7 @@ func (a *Attack) scene() scene {
 }
 
 // turn returns the place of the attack's next try in the hunt; the lowest comes first. For example, the protocol scenes
-// of stage 8 have the turns 8, 10, 12 and so on, and the crash points of stage 3 have 3, 19 and 35.
+// of stage 9 have the turns 9, 11, 13 and so on, and the crash points of stage 3 have 3, 19 and 35.
 func (a *Attack) turn() int {
 	return int(a.stage) + a.turnsUsed()*int(cmp.Or(order[a.stage].wait, stageCount))
 }

@@ -32,7 +32,7 @@ func (h *Hunt) schedule(t harness.Test, attacks []*Attack, snapshotTime time.Dur
 	profile := nemesis.Profile{
 		Nodes: t.Nodes, Roles: t.Roles, Kinds: kinds, Offers: h.offers, Hold: time.Duration(t.Hold), Skip: t.Skip,
 		CrashStop: h.isCrashStop, MajorityServes: t.MajorityServes, Recover: t.RecoveryTime(),
-		KeepsNothing: t.Crash == record.KeepsNothing, OpTimeout: time.Duration(t.OpTimeout),
+		KeepsNothing: t.Crash == record.KeepsNothing, OpTimeout: time.Duration(t.OpTimeout), SlowsDisks: true,
 	}
 	var s nemesis.Schedule
 	for i, a := range attacks {

@@ -91,7 +91,7 @@ func seenSituations(r harness.Result) (names []string) {
 	return names
 }
 
-func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
+func TestTheDefaultScenesSeeEveryPossibleSituation(t *testing.T) {
 	// These clients repeat nothing, and a minority of three nodes has no room for a follower.
 	for nodes, want := range map[int]int{1: 0, 2: 0, 3: 7, 5: 9, 7: 9} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -99,36 +99,15 @@ func TestTheDefaultMinuteSeesEveryPossibleSituation(t *testing.T) {
 				testlevel.Slow(t, testlevel.Campaign)
 			}
 
-			// About one seed in four misses a situation, mostly because the follower that lags gets a snapshot.
-			r := playProfile(t, nemesis.DefaultMix, nodes, time.Minute, 250*time.Millisecond)
+			// About one seed in three misses a situation, mostly because the follower that lags gets a snapshot.
+			test := newDefaultTest(nodes)
+			test.Seed = 1
+			r, _ := playTest(t, test, 250*time.Millisecond)
 			require.Empty(t, r.Warnings())
 
 			// Whether the two survivors of three nodes campaign at once is a matter of luck. See the next test.
 			needsLuck := func(name string) bool { return nodes == 3 && name == "rival-candidates" }
 			require.Len(t, slices.DeleteFunc(seenSituations(r), needsLuck), want)
-		})
-	}
-}
-
-func TestTheDefaultRunPausesFurtherLeadersAfterTheBasics(t *testing.T) {
-	for _, c := range []struct {
-		name            string
-		electionTimeout time.Duration
-		want            int
-	}{
-		{"quick elections", 250 * time.Millisecond, 4},
-		{"slow elections", 4 * time.Second, 2},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			test := newSceneTest(nemesis.DefaultMix, 3, 90*time.Second)
-			_, played := playTest(t, test, c.electionTimeout)
-
-			want := slices.Concat(
-				[]string{"pause-leader-reads", "kill-all-twice", scenes.Availability, "isolate-leader-kill-next"},
-				slices.Repeat([]string{"pause-leader-reads"}, c.want),
-				[]string{"delay-all-kill-leader"},
-			)
-			require.Equal(t, want, played[:min(len(want), len(played))])
 		})
 	}
 }
@@ -149,14 +128,14 @@ func TestAMajorityThatDoesNotServeGetsOneWarningWithoutThePromise(t *testing.T) 
 }
 
 func TestAFollowerOfAnEvenClusterIsMadeToLead(t *testing.T) {
-	r := playProfile(t, nemesis.DefaultMix, 4, time.Minute, 250*time.Millisecond)
+	r := playProfile(t, "pause-follower-burst", 4, 40*time.Second, 250*time.Millisecond)
 	require.Subset(t, seenSituations(r), []string{"log-catch-up", "snapshot-catch-up"})
 }
 
 func TestScenesWaitForASlowElection(t *testing.T) {
 	r := playProfile(t, nemesis.DefaultMix, 5, time.Minute, 6*time.Second)
 	require.Subset(t, seenSituations(r), []string{"deposed-leader-read", "leader-in-minority"})
-	require.Regexp(t, `did not finish .*--time=\dm`, fmt.Sprint(r.NotTested))
+	require.Regexp(t, `did not finish .*without .--time`, fmt.Sprint(r.NotTested))
 }
 
 func TestASceneSaysWhetherItReachedAFailover(t *testing.T) {

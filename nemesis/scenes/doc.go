@@ -7,5 +7,5 @@
 // A plan depends only on its seed and its [nemesis.Profile]. Any change to the number or the order of the random draws
 // changes the plan of every seed.
 //
-// To add a scene, see registry.go. The scenes of the default mix are listed in mix.go.
+// To add a scene, see registry.go. The scenes of the default mix are listed in default_mix.go.
 package scenes

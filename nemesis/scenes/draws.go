@@ -28,7 +28,9 @@ type draws struct {
 	promisedFailover time.Duration
 	opTimeout        time.Duration // see Profile.OpTimeout
 
-	// isBrisk asks for short pauses, because many scenes are to fit into one minute.
+	slowsDisks bool // see Profile.SlowsDisks
+
+	// isBrisk asks for short pauses, because many scenes are to fit into a short run.
 	isBrisk bool
 
 	// canHave reports whether the cluster can have a built-in kind of fault.
@@ -41,7 +43,7 @@ func newDraws(p nemesis.Profile, rng *rand.Rand) *draws {
 	d := &draws{
 		Draws:  &nemesis.Draws{Rand: rng, Nodes: len(voters)},
 		voters: voters, candidates: p.View().LeaderNodes(), hold: p.Hold,
-		absence: p.Absence, canHave: p.Has, takeoverLimit: takeoverLimit(p),
+		absence: p.Absence, slowsDisks: p.SlowsDisks && p.Has("disk"), canHave: p.Has, takeoverLimit: takeoverLimit(p),
 		seesFollowers: p.KnowsLeader() && len(voters) >= 3 && !p.CrashStop,
 	}
 	if p.MajorityServes {

@@ -29,37 +29,6 @@ type Mix struct {
 	isOwnKind bool
 }
 
-// The scenes of the [nemesis.DefaultMix], in the order of their first plays. A store with slow elections has time only
-// for the basics: a lost leader, a kill of all nodes, a bare majority, and a partition with writes on both sides.
-var (
-	basicScenes   = scenesNamed(nil, BasicNames())
-	furtherScenes = scenesNamed(nil, []string{
-		"delay-all-kill-leader", "kill-all-after-conflict", "kill-follower-twice", "pause-follower-burst", "depose-leaders",
-		"isolate-leader-reads", "kill-pause-partition", "kill-leader-hold-locks",
-	})
-)
-
-// BasicNames returns the names of the scenes that suit every store, whatever its protocol. The default plan begins with them.
-func BasicNames() []string {
-	return []string{PauseScene, "kill-all-twice", Availability, "isolate-leader-kill-next"}
-}
-
-// PauseScene is the scene in which a deposed leader wakes up to waiting reads.
-const PauseScene = "pause-leader-reads"
-
-// PausePlays is how often the default plan has the [PauseScene]: once as a basic scene, and the other times right after
-// the basics. A run skips some if they take long; see harness/runner/scene_order.go.
-const PausePlays = 5
-
-// defaultOpening returns the first round of the [nemesis.DefaultMix].
-func defaultOpening() []scene {
-	shortPause, _ := findAmong(basicScenes, PauseScene)
-	shortPause.steps = readFromBusyLeader
-	shortPause.nodesMin = 3 // fewer cannot replace their leader
-
-	return slices.Concat(basicScenes, slices.Repeat([]scene{shortPause}, PausePlays-1), furtherScenes)
-}
-
 // Mixes returns the built-in mixes of faults, such as "partitions" and "crashes". Each one is a recipe for
 // generating random fault schedules.
 func Mixes() []Mix {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"senkei/harness/cluster"
 	"senkei/history"
 	"senkei/nemesis"
 )
@@ -20,6 +21,45 @@ func twice(f nemesis.Fault) func(*draws, nemesis.Event, int) nemesis.Schedule {
 			{After: nemesis.Events{stepIsOver(firstStep), d.drawDelay(0, 400)}, For: d.drawShortHold(), Fault: f},
 		}
 	}
+}
+
+// cutPowerOfMajority cuts the power soon after an acknowledgement.
+//
+// On a fast disk, a node that answers before its sync is exposed for only a millisecond. So if the disks may be slowed,
+// first the followers' disks fall behind the leader's, and then all disks fall behind the network. Each time, all nodes
+// lose their power, because a leader that lived would send the lost entries again.
+func cutPowerOfMajority(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
+	if !d.slowsDisks {
+		return nemesis.Schedule{
+			{After: nemesis.Events{startDelay, nemesis.Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
+				Fault: nemesis.Power{Targets: nemesis.Targets{Spec: nemesis.MajorityOrMore}}},
+		}
+	}
+
+	slowed := []nemesis.Targets{everyNode}
+	if d.seesFollowers {
+		slowed = []nemesis.Targets{{Spec: nemesis.Followers}, everyNode}
+	}
+
+	var s nemesis.Schedule
+	previous := startDelay
+	for _, targets := range slowed {
+		slowdown := firstStep + len(s)
+		cut := slowdown + 1
+		s = append(s,
+			nemesis.Step{
+				After: nemesis.Events{previous, d.rejoined(), nemesis.Write}, For: usualTakeoverLimit,
+				EndsAfter: nemesis.Events{stepIsOver(cut)},
+				Fault:     nemesis.Disk{Targets: targets, Trouble: cluster.DiskSlow, Delay: d.Milliseconds(100, 200)},
+			},
+			nemesis.Step{
+				After: nemesis.Events{stepHolds(slowdown), d.drawDelay(300, 900), nemesis.Write}, For: d.drawShortHold(),
+				Fault: nemesis.Power{Targets: everyNode},
+			},
+		)
+		previous = stepIsOver(slowdown)
+	}
+	return s
 }
 
 // protocolScenes lists the scenes that aim at moments of a replication protocol. The profile "adaptive" plays them all,
@@ -78,12 +118,7 @@ var protocolScenes = []scene{
 		name:    "power-cut-majority",
 		summary: "a majority loses its power within a second of an acknowledgement",
 		kinds:   []string{"power"},
-		steps: func(d *draws, startDelay nemesis.Event, _ int) nemesis.Schedule {
-			return nemesis.Schedule{
-				{After: nemesis.Events{startDelay, nemesis.Write, d.drawDelay(0, 900)}, For: d.drawLongHold(),
-					Fault: nemesis.Power{Targets: nemesis.Targets{Spec: nemesis.MajorityOrMore}}},
-			}
-		},
+		steps:   cutPowerOfMajority,
 	},
 	{
 		name:    "partition-member-change",
@@ -199,7 +234,7 @@ var protocolScenes = []scene{
 		},
 	},
 	{
-		name:     "kill-all-twice",
+		name:     KillScene,
 		summary:  "all nodes are killed at once, and again while they recover",
 		kinds:    []string{"kill"},
 		restarts: true,
@@ -265,7 +300,7 @@ var protocolScenes = []scene{
 		steps:        catchUpFromLog,
 	},
 	{
-		name:    "kill-leader-hold-locks",
+		name:    LockScene,
 		summary: "clients keep their sessions, and their locks, across the leader's death and return",
 		kinds:   []string{"kill"},
 		steps: func(d *draws, startDelay nemesis.Event, _ int) nemesis.Schedule {
@@ -314,7 +349,7 @@ var protocolScenes = []scene{
 		},
 	},
 	{
-		name:         "kill-pause-partition",
+		name:         RandomScene,
 		summary:      "a kill, a pause and a partition, each with random targets",
 		kinds:        []string{"kill", "pause"},
 		restarts:     true,

@@ -68,3 +68,19 @@ func TestOnlyTheFirstPauseOfTheDefaultWaitsForAnIdleLeader(t *testing.T) {
 	// Without a partition, no other step could bring the late reads.
 	require.Equal(t, slices.Repeat([]nemesis.Load{nemesis.LateReads}, PausePlays), loadsOfPauses("partition"))
 }
+
+func TestAPowerCutFollowsSlowDisksOnlyIfTheyAreWanted(t *testing.T) {
+	faults := func(p nemesis.Profile) (kinds []string) {
+		p.Nodes, p.Kinds = nodes(3), nemesis.Kinds()
+		s, err := Script(rand.New(rand.NewPCG(1, 3)), p, "power-cut-majority")
+		require.NoError(t, err)
+		for _, step := range s {
+			kinds = append(kinds, step.Fault.Kind())
+		}
+		return kinds
+	}
+
+	require.Equal(t, []string{"disk", "power", "disk", "power"}, faults(nemesis.Profile{SlowsDisks: true}))
+	require.Equal(t, []string{"power"}, faults(nemesis.Profile{SlowsDisks: true, Skip: nemesis.Skip{"disk"}}))
+	require.Equal(t, []string{"power"}, faults(nemesis.Profile{}))
+}

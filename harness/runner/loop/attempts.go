@@ -165,6 +165,11 @@ func (inj *Injector) Fired() (steps []int) {
 	return steps
 }
 
+// HasFired reports whether a fault of the given kind is among those of [Injector.Fired].
+func (inj *Injector) HasFired(kind string) bool {
+	return slices.ContainsFunc(inj.faults.attempts, func(a *attempt) bool { return a.hasFired() && a.fault.Kind() == kind })
+}
+
 // targetsOfStep returns the nodes that the latest attempt of the given step was aimed at.
 func (lc *lifecycle) targetsOfStep(id int) []history.NodeID {
 	for _, a := range slices.Backward(lc.attempts) {

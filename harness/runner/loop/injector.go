@@ -38,7 +38,7 @@ func NewInjector(
 	inj := &Injector{
 		cluster: c, faults: faults, service: service,
 		scenes: &scenePlayer{
-			runner: faults, service: service, takeovers: &faults.takeovers,
+			runner: faults, service: service, takeovers: &faults.takeovers, fillUntil: never,
 			queue: sceneQueue{stats: map[string]*sceneStats{}},
 		},
 		loads: &loads{steps: faults.unfinishedSteps, leader: leader, refusesWrites: map[*attempt]bool{}},

@@ -116,7 +116,7 @@ func (sp *scenePlayer) checkGuess(op history.Op) {
 // MisaimedScenes returns the number of scenes whose every play began with a wrong guess at the leader.
 func (inj *Injector) MisaimedScenes() (count int) {
 	for _, scene := range slices.Compact(slices.Sorted(slices.Values(inj.Played()))) {
-		if stats := inj.scenes.queue.stats[scene]; stats.misaimed == stats.plays {
+		if stats := inj.scenes.queue.stats[scene]; stats.misaimed == stats.Plays {
 			count++
 		}
 	}

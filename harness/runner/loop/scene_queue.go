@@ -11,7 +11,7 @@ import (
 
 // This file decides which scene comes next; see [sceneQueue.nextIndex]. It uses three terms:
 //
-//   - The plan is the run's fault schedule. nemesis/scenes/mix.go lists the scenes of the default plan, in order.
+//   - The plan is the run's fault schedule. nemesis/scenes/default_mix.go lists the scenes of the default plan, in order.
 //   - A scene is a short sequence of faults with a name, such as "pause the leader, then cut it off".
 //   - A play is one execution of a scene.
 
@@ -22,7 +22,30 @@ type sceneQueue struct {
 	times   []time.Duration        // times[i] is the earliest start of the i-th remaining play, of any scene
 	stats   map[string]*sceneStats // by name, for each scene of the plan
 
-	isPreferred func(scene string, plays int) bool // see Injector.PreferScenes; may be nil
+	prioritize func(scene string, tally SceneTally) Priority // see Injector.PrioritizeScenes; may be nil
+}
+
+// A Priority says how soon a run needs the next play of a scene. The highest comes first.
+type Priority int
+
+const (
+	// Optional plays only fill the time that is left.
+	Optional Priority = iota
+	// Preferred plays are the best way to fill that time, but the run does not wait for them.
+	Preferred
+	// Repeat is for the further tries of a scene, which wait until all scenes have had their turn.
+	Repeat
+	// FirstRound is for a scene that has yet to have its turn.
+	FirstRound
+	// Basic is for the scenes that even the shortest run needs.
+	Basic
+)
+
+// SceneTally sums up the finished plays of one scene.
+type SceneTally struct {
+	Plays    int
+	Complete int // plays in which every fault took effect
+	Took     time.Duration
 }
 
 // play is a group of steps in the plan that are scheduled as a unit.
@@ -40,10 +63,8 @@ type play struct {
 
 // sceneStats records the results of all finished plays of one scene.
 type sceneStats struct {
-	plays      int
-	complete   int // plays in which every fault took effect
-	misaimed   int // plays that began with a fault on a node that was wrongly taken for the leader
-	took       time.Duration
+	SceneTally
+	misaimed   int                    // plays that began with a fault on a node that was wrongly taken for the leader
 	behaviours map[behaviour]int      // the number of plays that showed each behaviour
 	guessed    map[history.NodeID]int // how many plays began with a fault on each node; see service.guessLeader
 }
@@ -65,28 +86,26 @@ type behaviour struct {
 func (q *sceneQueue) nextIndex(lacksFailover bool) int {
 	// Scenes that are all about elections can show little of such a store, so every other scene gets its play first.
 	if lacksFailover {
-		isPromising := func(p *play) bool { return q.stats[p.scene].plays == 0 && !p.needsElections() }
+		isPromising := func(p *play) bool { return q.stats[p.scene].Plays == 0 && !p.needsElections() }
 		if i := slices.IndexFunc(q.pending, isPromising); i >= 0 {
 			return i
 		}
 	}
 
+	// First come the plays that the run still needs; see harness/runner/scene_order.go.
+	if next, priority := q.mostUrgent(); priority > Optional {
+		return next
+	}
+
+	// Otherwise the scenes share the time in proportion to their expected novelty, and the one that is furthest behind
+	// comes next. That is a scene that has not been played yet, if there is one.
+	//
+	// Say A has had 6 s and should show 0.6 new behaviours, while B has had 4 s and should show 0.2. A comes next,
+	// because 6/0.6 is less than 4/0.2.
 	next, leastUsed := 0, math.Inf(1)
 	for i, p := range q.pending {
 		stats := q.stats[p.scene]
-
-		// First come the scenes that the run still needs; see harness/runner/scene_order.go. Without a failover, a situation
-		// that was missed once would only be missed again.
-		if q.isNeeded(p) && !lacksFailover {
-			return i
-		}
-
-		// Otherwise the scenes share the time in proportion to their expected novelty, and the one that is furthest
-		// behind comes next. That is a scene that has not been played yet, if there is one.
-		//
-		// Say A has had 6 s and should show 0.6 new behaviours, while B has had 4 s and should show 0.2. A comes next,
-		// because 6/0.6 is less than 4/0.2.
-		shareUsed := stats.took.Seconds() / stats.expectedNovelty()
+		shareUsed := stats.Took.Seconds() / stats.expectedNovelty()
 		if shareUsed < leastUsed {
 			next, leastUsed = i, shareUsed
 		}
@@ -94,8 +113,22 @@ func (q *sceneQueue) nextIndex(lacksFailover bool) int {
 	return next
 }
 
-func (q *sceneQueue) isNeeded(p *play) bool {
-	return q.isPreferred != nil && q.isPreferred(p.scene, q.stats[p.scene].plays)
+// mostUrgent returns the highest priority of a pending play, and the index in q.pending of a play that has it. That is the
+// first one, but repeats share their time evenly, because the run may end before it has played them all.
+func (q *sceneQueue) mostUrgent() (index int, highest Priority) {
+	if q.prioritize == nil {
+		return 0, Optional
+	}
+
+	for i, p := range q.pending {
+		stats := q.stats[p.scene]
+		priority := q.prioritize(p.scene, stats.SceneTally)
+		isOwedTime := priority == Repeat && highest == Repeat && stats.Took < q.stats[q.pending[index].scene].Took
+		if priority > highest || isOwedTime {
+			index, highest = i, priority
+		}
+	}
+	return index, highest
 }
 
 // needsElections reports whether the play is a series of takeovers, each of which builds on the one before.
@@ -126,7 +159,7 @@ func (s *sceneStats) expectedNovelty() float64 {
 	// (Laplace smoothing):
 	//   - complete/plays, the chance that a play manages to inject all its faults;
 	//   - once/plays, the expected number of new behaviours per play.
-	return float64(s.complete+1) / float64(s.plays+2) * float64(once+1) / float64(s.plays+1)
+	return float64(s.Complete+1) / float64(s.Plays+2) * float64(once+1) / float64(s.Plays+1)
 }
 
 // add queues a step that belongs to a scene. The steps of one play must be added consecutively.
@@ -167,8 +200,8 @@ func (q *sceneQueue) pop(lacksFailover bool) *play {
 // recordPlay updates the statistics with a play that has just finished.
 func (q *sceneQueue) recordPlay(p *play, now time.Duration) {
 	stats := q.stats[p.scene]
-	stats.plays++
-	stats.took += now - p.began
+	stats.Plays++
+	stats.Took += now - p.began
 	for seen := range p.seen {
 		stats.behaviours[seen]++
 	}
@@ -184,7 +217,7 @@ func (q *sceneQueue) recordPlay(p *play, now time.Duration) {
 	if !p.isComplete() {
 		return
 	}
-	stats.complete++
+	stats.Complete++
 
 	// The scene's spare plays were planned only in case the guess at the leader was wrong.
 	if !p.missedLeader {
@@ -197,8 +230,7 @@ func (p *play) isComplete() bool {
 	return !slices.ContainsFunc(p.steps, func(s *step) bool { return s.attempt == nil || !s.attempt.hasFired() })
 }
 
-// PreferScenes makes the injector play those scenes first for which isPreferred returns true, given their number of
-// plays so far.
-func (inj *Injector) PreferScenes(isPreferred func(scene string, plays int) bool) {
-	inj.scenes.queue.isPreferred = isPreferred
+// PrioritizeScenes makes the injector choose each play by the priority of its scene.
+func (inj *Injector) PrioritizeScenes(prioritize func(scene string, tally SceneTally) Priority) {
+	inj.scenes.queue.prioritize = prioritize
 }

@@ -35,8 +35,12 @@ type scenePlayer struct {
 	takeovers *takeoverRecord
 	queue     sceneQueue
 
+	// fillUntil is the time from which no play begins that only fills the time; see Injector.EndWithScenes.
+	fillUntil time.Duration
+
 	current   *play    // the latest play; nil before the first
 	completed []string // the scenes of the plays in which every fault took effect
+	progress  SceneProgress
 }
 
 // advance starts the next play if one is due. It returns the time at which it should be called again.
@@ -51,7 +55,7 @@ func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 		// The store must acknowledge changes again, and then gets a rest that grows with its recovery (see
 		// service.hasRested). If it does not recover, no further scene begins; see Injector.Stalled.
 		hasEnded := sp.finishSteps(p, now)
-		if !hasEnded || !sp.service.hasRested(now, sp.restLimit()) {
+		if !hasEnded || !sp.service.hasRested(now, sp.isHurried()) {
 			return now + playPollInterval
 		}
 
@@ -62,6 +66,11 @@ func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 		}
 	}
 
+	if now >= sp.fillUntil {
+		if _, priority := sp.queue.mostUrgent(); priority < Repeat {
+			sp.queue.pending = nil
+		}
+	}
 	if due := sp.queue.nextTime(); due > now {
 		return due
 	}
@@ -72,15 +81,18 @@ func (sp *scenePlayer) advance(now time.Duration) time.Duration {
 		sp.takeovers.chooseMajorityFault(s)
 		sp.runner.start(s, now)
 	}
+
+	sp.progress.Scene, sp.progress.IsRepeat = sp.current.scene, sp.queue.stats[sp.current.scene].Plays > 0
+	if !sp.progress.IsRepeat {
+		sp.progress.Reached++
+	}
 	return now
 }
 
-// restLimit returns the longest rest before the next scene.
-func (sp *scenePlayer) restLimit() time.Duration {
-	if slices.ContainsFunc(sp.queue.pending, sp.queue.isNeeded) {
-		return hurriedRestTimeMax
-	}
-	return restTimeMax
+// isHurried reports whether a play is waiting that does more than fill the time.
+func (sp *scenePlayer) isHurried() bool {
+	_, priority := sp.queue.mostUrgent()
+	return priority > Optional
 }
 
 // finishSteps tries to wrap up the steps of a play, and reports whether none is left.
@@ -133,6 +145,25 @@ func (sp *scenePlayer) recordBehaviour(event string, node history.NodeID) {
 
 // Played returns the names of the scenes that were played to their end, with every fault in force, in order.
 func (inj *Injector) Played() []string { return inj.scenes.completed }
+
+// EndWithScenes makes the injector begin no play below the priority [Repeat] from the given time on. The schedule is then
+// [Injector.PlayedOut] as soon as the others are over.
+func (inj *Injector) EndWithScenes(notBefore time.Duration) { inj.scenes.fillUntil = notBefore }
+
+// SceneProgress says how far a run has got through the scenes of its plan.
+type SceneProgress struct {
+	Scene    string // of the latest play; empty before the first
+	IsRepeat bool   // that scene has been played before
+	// Reached counts the scenes that have begun, and Planned all of them. Each counts once, however often it is played.
+	Reached, Planned int
+}
+
+// SceneProgress returns how far the run has got through its scenes.
+func (inj *Injector) SceneProgress() SceneProgress {
+	progress := inj.scenes.progress
+	progress.Planned = len(inj.scenes.queue.stats)
+	return progress
+}
 
 // PlayedOut reports whether the schedule consisted of scenes, all of them are over, and the store has served since.
 func (inj *Injector) PlayedOut() bool {

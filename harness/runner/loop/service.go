@@ -18,7 +18,7 @@ const (
 	// Between two scenes, the store serves undisturbed for as long as it took to recover, within these bounds. A
 	// slow store thus still does some work.
 	restTimeMin, restTimeMax = 500 * time.Millisecond, 10 * time.Second
-	// hurriedRestTimeMax replaces restTimeMax while scenes are waiting that the run needs.
+	// hurriedRestTimeMax bounds the rest while scenes are waiting that the run needs. The rest is then also halved.
 	hurriedRestTimeMax = 1500 * time.Millisecond
 	// assumedOutage is how long a store is taken not to serve after a fault, if no operation shows it.
 	assumedOutage = time.Second
@@ -82,9 +82,12 @@ func (s *service) noteCalm(at time.Duration) {
 	}
 }
 
-// hasRested reports whether the store has been serving for long enough since the latest fault, or for the given limit.
-func (s *service) hasRested(now, limit time.Duration) bool {
-	rest := min(max(s.servedSince-s.calmSince, restTimeMin), limit)
+// hasRested reports whether the store has been serving for long enough since the latest fault.
+func (s *service) hasRested(now time.Duration, isHurried bool) bool {
+	rest := min(max(s.servedSince-s.calmSince, restTimeMin), restTimeMax)
+	if isHurried {
+		rest = min(rest/2, hurriedRestTimeMax)
+	}
 	return s.servedSince > 0 && now >= s.servedSince+rest
 }
 

@@ -46,3 +46,22 @@ func TestOneLuckyAnswerDoesNotMakeARealNodeTheLeader(t *testing.T) {
 	ask("n1", 2*time.Millisecond)
 	require.EqualValues(t, "n2", s.guessLeader([]history.NodeID{"n1", "n2"}, nil))
 }
+
+func TestAStoreRestsLessWhileScenesAreWaiting(t *testing.T) {
+	const calm = time.Minute
+	for _, c := range []struct {
+		recovery, rest time.Duration
+		isHurried      bool
+	}{
+		{100 * time.Millisecond, 500 * time.Millisecond, false},
+		{100 * time.Millisecond, 250 * time.Millisecond, true},
+		{2 * time.Second, 2 * time.Second, false},
+		{2 * time.Second, time.Second, true},
+		{20 * time.Second, 10 * time.Second, false},
+		{20 * time.Second, 1500 * time.Millisecond, true},
+	} {
+		s := service{calmSince: calm, servedSince: calm + c.recovery}
+		require.False(t, s.hasRested(s.servedSince+c.rest-1, c.isHurried), "%+v", c)
+		require.True(t, s.hasRested(s.servedSince+c.rest, c.isHurried), "%+v", c)
+	}
+}

@@ -100,6 +100,9 @@ func (r *takeoverRecord) hasBrokenPromise() bool {
 	return r.unserved != nil && len(r.unserved.step.Expect) > 0
 }
 
+// LacksFailover reports whether the store seems unable to replace its leader.
+func (inj *Injector) LacksFailover() bool { return inj.faults.takeovers.isFutile() }
+
 // TestsPromise reports whether the current scene has begun a fault with an expectation, and is not over yet. The run
 // should then continue past its planned end, or the expectation could not be decided.
 func (inj *Injector) TestsPromise() bool {

@@ -88,7 +88,7 @@ func (r *Recording) ChangesRuntime() bool { return r.Kind == Live && r.Setup.Run
 
 // HasOtherRules reports whether the run was recorded under another [record.RulesVersion] than the current one. It does
 // not apply to a plan or to the file of a scenario.
-func (r *Recording) HasOtherRules() bool { return r.Test.RulesVersion != record.RulesVersion }
+func (r *Recording) HasOtherRules() bool { return !r.Test.HasCurrentRules(r.Test.RulesVersion) }
 
 // RemainingBug returns the run's built-in bug, unless the user has chosen another store or other settings. A replay
 // builds that bug in again, so its passes cannot be due to a fix.

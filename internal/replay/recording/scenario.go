@@ -47,7 +47,9 @@ type Scenario struct {
 
 // IsOutdated reports whether s.Before was measured under other rules than the current ones, or by an unknown version of
 // Senkei. A pass may then be due to Senkei, and not to a fix.
-func (s Scenario) IsOutdated() bool { return s.Version == "" || s.RulesVersion != record.RulesVersion }
+func (s Scenario) IsOutdated() bool {
+	return s.Version == "" || !s.Test.HasCurrentRules(s.RulesVersion)
+}
 
 const (
 	// ScenarioMark begins each scenario that Senkei writes.
@@ -80,7 +82,8 @@ type scenarioScene struct {
 
 // String describes the size of the scenario.
 func (s Scenario) String() string {
-	return fmt.Sprintf("%v with %s", time.Duration(s.Test.Time).Round(100*time.Millisecond),
+	s.Test.Time = harness.Duration(time.Duration(s.Test.Time).Round(100 * time.Millisecond))
+	return fmt.Sprintf("%s with %s", s.Test.DescribeLength(),
 		cmp.Or(strings.Join(s.Faults.Kinds(), ", "), "no fault"))
 }
 

@@ -195,6 +195,7 @@ func verbatimSettings(t harness.Test) harness.Test {
 	// The faults are the recorded ones, and are neither drawn nor read from a file.
 	t.Profile = ""
 	t.WrittenSchedule = false
+	t.TimeMin = 0
 
 	// A replay runs to its end, and leaves no nodes behind.
 	t.FailFast = false

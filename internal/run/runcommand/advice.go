@@ -9,6 +9,7 @@ import (
 
 	"senkei/checker"
 	"senkei/harness"
+	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 )
 
@@ -64,6 +65,9 @@ func CommandWith(flags *pflag.FlagSet, changes []string) string {
 	}
 
 	dropped := []string{"seed"}
+	if slices.Contains(changes, record.DefaultRunFlag) {
+		dropped = append(dropped, "time")
+	}
 	for _, change := range changes {
 		switch name := nameOf(change); name {
 		case "set": // each sets another variable

@@ -30,7 +30,8 @@ func AddFlags(flags *pflag.FlagSet, o *runsetup.Options) {
 	flags.IntVar(&o.NodeCount, "nodes", 5,
 		"how many nodes, 1 to 9; a described store has its own number, or 3")
 	flags.IntVar(&o.Clients, "clients", runsetup.DefaultClients, "how many clients run at the same time")
-	flags.DurationVar((*time.Duration)(&o.Time), "time", time.Minute, "how long the clients run")
+	flags.DurationVar((*time.Duration)(&o.Time), "time", runsetup.DefaultTime,
+		"how long the clients run; without this flag, a run goes on for up to 3m to finish the default scenes")
 	flags.Float64Var(&o.Rate, "rate", 0,
 		"operations to start per second, whether or not earlier ones were answered; "+
 			"0 lets each client wait for its answer (default for simulated Go programs: 50)")

@@ -96,7 +96,8 @@ func resolve(ctx context.Context, flags *pflag.FlagSet, o *runsetup.Options) (sy
 	if err != nil {
 		return sys, err
 	}
-	o.HasDefaultWorkload = !flags.Changed("workload") && o.Bug == "" // a bug comes with its workload
+	o.HasDefaultWorkload = !flags.Changed("workload") && o.Bug == ""                         // a bug comes with its workload
+	o.AwaitsScenes = !flags.Changed("time") && time.Duration(o.Time) == runsetup.DefaultTime // storetest.Run has its own default
 	explicit := runsetup.Explicit{
 		NodeCount: flags.Changed("nodes"), OpTimeout: flags.Changed("op-timeout"), Nemesis: flags.Changed("nemesis"),
 		Rate: flags.Changed("rate"), Time: flags.Changed("time"),

@@ -38,7 +38,11 @@ const (
 	DefaultKeys      = 2
 	DefaultOpsPerKey = 400
 	DefaultOpTimeout = 2 * time.Second
+	DefaultTime      = time.Minute
 )
+
+// scenesTimeMax is the time at which a run ends even if it has yet to play some scenes; see [Options.AwaitsScenes].
+const scenesTimeMax = 3 * time.Minute
 
 // Options are the settings of a run, as the user gave them.
 //
@@ -60,6 +64,8 @@ type Options struct {
 	PreferLocal bool
 	// HasDefaultWorkload is set if nobody has named a workload. The registers then also get requests on empty keys.
 	HasDefaultWorkload bool
+	// AwaitsScenes lets a run with the default scenes go on beyond Time, until it has played them all.
+	AwaitsScenes bool
 
 	// timeFollowsSchedule lets a run grow to fit its schedule, because the user gave no --time.
 	timeFollowsSchedule bool

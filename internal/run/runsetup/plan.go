@@ -160,6 +160,9 @@ func (o *Options) newTest(sys systems.System, runtime string) harness.Test {
 			t.NodeArgs = withShortLog(t.NodeArgs)
 		}
 	}
+	if o.AwaitsScenes && t.Profile == nemesis.DefaultMix && t.MustRecover() {
+		t.TimeMin, t.Time = t.Time, harness.Duration(scenesTimeMax)
+	}
 	if d := sys.Description; d != nil {
 		t.Described = true
 		t.PromiseText = cmp.Or(t.PromiseText, d.Sentence())

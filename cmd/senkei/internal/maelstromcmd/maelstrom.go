@@ -124,7 +124,7 @@ func (f *maelstromFlags) run(cmd *cobra.Command, t harness.Test, settings maelst
 		textfmt.Count(t.Clients, "client"), time.Duration(t.Time), cmp.Or(strings.Join(t.Nemesis, ", "), "no faults"), t.Seed)
 	terminal.PrintLine(out, "Recording to %s", dir)
 
-	meter := terminal.NewRunProgress(out, time.Duration(t.Time))
+	meter := terminal.NewRunProgress(out, t)
 	err = maelstrom.Run(ctx, t, settings, schedule, dir, f.hooks(meter))
 	meter.Erase()
 

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"senkei/checker/parallel"
+	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/harness/runner"
 	"senkei/history"
@@ -31,18 +32,20 @@ const noticesMax = 10
 // every logInterval. Either way, each fault and the first violations get a line of their own.
 type RunProgress struct {
 	*StatusLine
-	planned    time.Duration
-	last       runner.Snapshot // baseline for computing the rate
-	rate       float64
-	nextAt     time.Duration
-	violations int    // violations seen so far
-	healErrors int    // faults whose healing had failed at the latest snapshot
-	awaited    string // last phase for which "still waiting" was printed
+	planned time.Duration
+	// endsWithScenes is set if planned is only a limit. The line then shows the scene instead of the time that is left.
+	endsWithScenes bool
+	last           runner.Snapshot // baseline for computing the rate
+	rate           float64
+	nextAt         time.Duration
+	violations     int    // violations seen so far
+	healErrors     int    // faults whose healing had failed at the latest snapshot
+	awaited        string // last phase for which "still waiting" was printed
 }
 
-// NewRunProgress returns the display for a run of the planned length.
-func NewRunProgress(out io.Writer, planned time.Duration) *RunProgress {
-	return &RunProgress{StatusLine: NewStatusLine(out), planned: planned}
+// NewRunProgress returns the display for a run of t.
+func NewRunProgress(out io.Writer, t harness.Test) *RunProgress {
+	return &RunProgress{StatusLine: NewStatusLine(out), planned: time.Duration(t.Time), endsWithScenes: t.EndsWithScenes()}
 }
 
 // Show updates the display from a snapshot of the run.
@@ -73,7 +76,7 @@ func (p *RunProgress) Show(s runner.Snapshot) {
 	// final counts.
 	if p.Width > 0 {
 		p.Redraw(p.text(s))
-	} else if s.Elapsed >= p.nextAt && s.Elapsed < p.planned {
+	} else if s.Elapsed >= p.nextAt && !p.isEnding(s) {
 		p.nextAt = s.Elapsed + logInterval
 		p.Redraw(p.text(s))
 	}
@@ -99,12 +102,19 @@ func (p *RunProgress) text(s runner.Snapshot) string {
 		faults = append(faults, textfmt.FaultHealing.Describe(fault))
 	}
 	parts := []string{
-		fmt.Sprintf("%10s", p.describeTime(s.Elapsed)), s.Phase,
+		fmt.Sprintf("%10s", p.describeTime(s)), s.Phase, "",
 		textfmt.Number(s.Counts.OK) + " ok",
 		textfmt.Number(s.Counts.Failed) + " failed", textfmt.Number(s.Counts.Unknown) + " unknown",
 		fmt.Sprintf("%.0f/s", p.rate), "", "", "", "", cmp.Or(strings.Join(faults, "; "), "no fault"),
 	}
-	const ok, fail, unknown, rate, leader, term, down, violated = 2, 3, 4, 5, 6, 7, 8, 9
+	const phase, scene, ok, fail, unknown, rate, leader, term, down, violated = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10
+	if p.endsWithScenes && s.Scenes.Scene != "" {
+		parts[phase] = fmt.Sprintf("scene %d of %d", s.Scenes.Reached, s.Scenes.Planned)
+		parts[scene] = s.Scenes.Scene
+		if s.Scenes.IsRepeat {
+			parts[scene] += " again"
+		}
+	}
 	if s.OnlyProgram {
 		clear(parts[ok : rate+1])
 	}
@@ -123,7 +133,7 @@ func (p *RunProgress) text(s runner.Snapshot) string {
 		parts[violated] = textfmt.Count(s.Violations, "key") + " violated"
 	}
 	text := joinNonEmpty(parts)
-	for _, spare := range []int{term, rate, fail, unknown, ok} {
+	for _, spare := range []int{term, rate, fail, unknown, ok, scene} {
 		if p.Width == 0 || utf8.RuneCountInString(text) < p.Width {
 			break
 		}
@@ -133,16 +143,23 @@ func (p *RunProgress) text(s runner.Snapshot) string {
 	return text
 }
 
-// describeTime returns the time that the clients have left. The phases after that have no fixed length. In a log, the
-// line outlives its moment, so it gets the elapsed time instead, like the line of a fault.
-func (p *RunProgress) describeTime(elapsed time.Duration) string {
+// describeTime returns the time that the clients have left, or the elapsed time if that is not known. The later phases have
+// no fixed length. In a log, the line outlives its moment, so it always gets the elapsed time, like the line of a fault.
+func (p *RunProgress) describeTime(s runner.Snapshot) string {
 	switch {
 	case p.Width == 0:
-		return fmt.Sprintf("%.1f s", elapsed.Seconds())
-	case elapsed >= p.planned:
+		return fmt.Sprintf("%.1f s", s.Elapsed.Seconds())
+	case p.isEnding(s):
 		return "ending"
+	case p.endsWithScenes:
+		return fmt.Sprintf("%.0f s", s.Elapsed.Seconds())
 	}
-	return textfmt.TimeLeft(p.planned - elapsed)
+	return textfmt.TimeLeft(p.planned - s.Elapsed)
+}
+
+// isEnding reports whether the main phase is over.
+func (p *RunProgress) isEnding(s runner.Snapshot) bool {
+	return s.Elapsed >= p.planned || p.endsWithScenes && s.Phase != runner.PhaseDriving
 }
 
 // joinNonEmpty joins the parts that are not empty.

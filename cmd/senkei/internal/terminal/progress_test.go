@@ -3,6 +3,7 @@ package terminal
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -10,15 +11,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"senkei/checker/parallel"
+	"senkei/harness"
 	"senkei/harness/cluster/live"
 	"senkei/harness/runner"
+	"senkei/harness/runner/loop"
 	"senkei/history"
 	"senkei/internal/dev/golden"
+	"senkei/nemesis"
 )
+
+var oneMinute = harness.Test{Time: harness.Duration(time.Minute)}
 
 func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
 	var out bytes.Buffer
-	m := NewRunProgress(&out, time.Minute)
+	m := NewRunProgress(&out, oneMinute)
 	m.Show(runner.Snapshot{Phase: "driving", Elapsed: time.Second})
 	before := out.Len()
 	first := runner.Violation{Key: "k3", At: 12400 * time.Millisecond}
@@ -38,7 +44,7 @@ func TestProgressPrintsFirstViolationsAndCountsAll(t *testing.T) {
 
 func TestProgressReportsEachWaitOnce(t *testing.T) {
 	var out bytes.Buffer
-	m := NewRunProgress(&out, time.Minute)
+	m := NewRunProgress(&out, oneMinute)
 	for range 3 {
 		m.Show(runner.Snapshot{Phase: "healing", Awaits: "kill n1 to be healed"})
 	}
@@ -48,7 +54,7 @@ func TestProgressReportsEachWaitOnce(t *testing.T) {
 
 func TestALogGetsNoStatusAfterTheClientsHaveStopped(t *testing.T) {
 	var out bytes.Buffer
-	m := NewRunProgress(&out, time.Minute)
+	m := NewRunProgress(&out, oneMinute)
 	m.Show(runner.Snapshot{Phase: "driving", Elapsed: 56 * time.Second})
 	m.Show(runner.Snapshot{Phase: "healing", Elapsed: 62 * time.Second})
 	require.Equal(t, "    56.0 s  driving  0 ok  0 failed  0 unknown  0/s  no fault\n", out.String())
@@ -68,6 +74,23 @@ func TestANarrowTerminalShowsTheLeaderAndTheFaults(t *testing.T) {
 	s.Leader, s.Term, m.Width = "n2", 12, 200
 	require.Equal(t, "  15s left  driving  30,144 ok  33 failed  1,014 unknown  0/s  leader n2  term 12  kill n4",
 		m.text(s))
+}
+
+func TestARunThatEndsWithItsScenesShowsTheScene(t *testing.T) {
+	test := harness.Test{Profile: nemesis.DefaultMix, TimeMin: harness.Duration(time.Minute), Time: harness.Duration(3 * time.Minute)}
+	m := NewRunProgress(io.Discard, test)
+	s := runner.Snapshot{
+		Phase: runner.PhaseDriving, Elapsed: 65 * time.Second, Leader: "n2", Counts: history.Counts{OK: 30144},
+		Scenes: loop.SceneProgress{Scene: "kill-all-twice", IsRepeat: true, Reached: 10, Planned: 10},
+	}
+
+	m.Width = 80
+	require.Equal(t, "      65 s  scene 10 of 10  kill-all-twice again  leader n2  no fault", m.text(s))
+	m.Width = 60
+	require.Equal(t, "      65 s  scene 10 of 10  leader n2  no fault", m.text(s))
+
+	s.Phase, s.Scenes = "healing", loop.SceneProgress{}
+	require.Equal(t, "    ending  healing  30,144 ok  leader n2  no fault", m.text(s))
 }
 
 func TestProgressShowsFaultsUnderWayAndNodesThatAreDown(t *testing.T) {
@@ -117,6 +140,6 @@ func TestProgressQuotesThePanicOfANodeThatCannotRestart(t *testing.T) {
 	failure := "kill n1 was not healed: exited; " + live.FormatExitTail(func(int) string { return log })
 
 	var out bytes.Buffer
-	NewRunProgress(&out, time.Minute).Show(runner.Snapshot{Phase: "healing", HealErrors: []string{failure}})
+	NewRunProgress(&out, oneMinute).Show(runner.Snapshot{Phase: "healing", HealErrors: []string{failure}})
 	require.Contains(t, out.String(), "  kill n1 was not healed: exited; it logged: panic: no snapshot; trying again\n")
 }

@@ -100,11 +100,7 @@ func (t *Tracker) Missed(names ...string) (summaries []string) {
 // playsMax keeps a situation that never arises from using up the run.
 const playsMax = 3
 
-// NeedsPlay reports whether a scene that has had so many plays needs another one for the sake of its situations. It
-// needs the first even if they have arisen by chance or cannot be seen, because it also steers the clients into them.
-func (t *Tracker) NeedsPlay(scene string, plays int) bool {
-	if plays == 0 {
-		return slices.ContainsFunc(definitions, func(d definition) bool { return d.scene == scene })
-	}
+// NeedsRepeat reports whether a scene that has had so many plays needs another one, for a situation that it has missed.
+func (t *Tracker) NeedsRepeat(scene string, plays int) bool {
 	return plays < playsMax && len(t.Missed(scene)) > 0
 }

@@ -38,8 +38,11 @@ func advise(format string, args ...any) record.Remedy {
 // rerun returns the remedy of repeating the run with other flags. Every store can follow it, so it is the only kind of
 // remedy that may be recommended.
 func (r Run) rerun(flags ...string) record.Remedy {
-	advice := fmt.Sprintf("Run with `%s`.", cmdline.Command{}.Args(flags...))
-	return record.Remedy{Advice: advice, Flags: flags, Recommended: !r.isOneOfMany()}
+	advice := fmt.Sprintf("Run with `%s`", cmdline.Command{}.Args(flags...))
+	if slices.Contains(flags, record.DefaultRunFlag) {
+		advice += ", and without `--time`"
+	}
+	return record.Remedy{Advice: advice + ".", Flags: flags, Recommended: !r.isOneOfMany()}
 }
 
 // isOneOfMany reports whether the run gains most from further seeds. A seed of the profile mixed leaves most kinds of fault
@@ -76,14 +79,12 @@ func (r Run) defaultRunRemedy(fallback record.Remedy) record.Remedy {
 	if r.Runtime.InProcess {
 		flags = append(flags, "--whole-program")
 	}
-	if r.Profile != nemesis.DefaultMix {
-		flags = append(flags, "--profile="+nemesis.DefaultMix)
+	isShort := r.Faults.Duration < time.Minute
+	if r.Profile != nemesis.DefaultMix || isShort {
+		flags = append(flags, record.DefaultRunFlag)
 	}
 	if r.lacksClients() {
 		flags = append(flags, fmt.Sprint("--clients=", r.ClientsMin))
-	}
-	if r.Faults.Duration < time.Minute {
-		flags = append(flags, "--time=1m")
 	}
 
 	switch {
@@ -108,11 +109,15 @@ func (r Run) lackedTime() bool {
 	isStuck := neverFailsOver || r.LongestOutage > outageMax
 
 	// After a crash for good, many scenes lack nodes.
-	return len(r.unplayed()) > 0 && !isStuck && !r.Faults.CrashStop && r.Faults.Duration < runTimeMax
+	return len(r.unplayed()) > 0 && !isStuck && !r.EndedByItself && !r.Faults.CrashStop && r.Faults.Duration < runTimeMax
 }
 
 // moreTime returns the flag for a run in which all scenes fit, at this run's pace.
 func (r Run) moreTime() string {
+	if r.Profile == nemesis.DefaultMix && r.Faults.Duration < scenes.LongRunTime {
+		return record.DefaultRunFlag
+	}
+
 	played := max(1, len(r.Scenes)-len(r.unplayed()))
 	needed := r.Faults.Duration * time.Duration(len(r.Scenes)) / time.Duration(played)
 	return fmt.Sprintf("--time=%dm", min(needed+time.Minute, runTimeMax)/time.Minute)
@@ -233,4 +238,23 @@ func (r Run) powerRemedy() record.Remedy {
 		return r.sceneRemedy("power-cut-all-twice")
 	}
 	return advise("Only a power cut loses unsynced writes. Run with `--profile power-cut-all-twice`.")
+}
+
+// huntRemedy returns the remedy for a kind of disk fault that only a hunt aims well. why says what the run could not show.
+func (r Run) huntRemedy(kind, why string) record.Remedy {
+	if r.Runtime.External {
+		return advise("%s A hunt tests this only if Senkei starts the nodes.", why)
+	}
+
+	// This run's offers do not tell what a hunt can do, because only a run with such faults gets the disks for them.
+	hunt := r.Faults
+	hunt.Offers = nil
+	k, err := hunt.Kinds.Named(kind)
+	if err == nil {
+		err = hunt.Lacks(k)
+	}
+	if err != nil {
+		return advise("%s A hunt tests this, but the fault `%s` is not possible here (%v).", why, kind, err)
+	}
+	return advise("%s `senkei hunt` tests this.", why)
 }

@@ -42,12 +42,15 @@ type Run struct {
 
 	// The evidence.
 	situation.Basics
-	Applied    nemesis.Schedule
-	Played     []string
-	Misaimed   int // the number of played scenes that took another node for the leader
-	Succeeded  map[history.Func]bool
-	Snapshots  int // installed ones
-	Situations []record.Situation
+	Applied       nemesis.Schedule
+	Played        []string
+	EndedByItself bool // it had no fixed length, and needed no further play
+	Misaimed      int  // the number of played scenes that took another node for the leader
+	Succeeded     map[history.Func]bool
+	Snapshots     int // installed ones
+	Situations    []record.Situation
+	// MetCrashPoint is set if a node crashed at its disk call, and not only because the wait for that was over.
+	MetCrashPoint bool
 	// DeleteObstacle quotes the answer that kept the default workload from testing deletes, if there was one.
 	DeleteObstacle string
 	// FirstDelete is when the first acknowledged delete ended, or 0.
@@ -85,6 +88,8 @@ func (r Run) List() (all []record.Omission) {
 		add("bare-majority", `the promise "available"`, r.majorityRemedy())
 	}
 	switch {
+	case !mayRestart && len(r.Nodes) >= 3 && !r.had("kill", cluster.CanKill):
+		add("lost-node", doubt+"the loss of a node", r.sceneRemedy(scenes.LockScene))
 	case !mayRestart:
 	case !r.restartedAllSince(0):
 		add("restart", doubt+"restart of all nodes", r.sceneRemedy("kill-all-twice"))
@@ -132,8 +137,14 @@ func (r Run) List() (all []record.Omission) {
 	}
 
 	// Further faults.
-	if mayRestart && !r.had("power", cluster.CanCutPower) {
+	if mayRestart && !r.hadPowerCut() {
 		add("power-cuts", doubt+"power cuts", r.powerRemedy())
+	}
+	if mayRestart && !r.hadSlowDisk() {
+		add("slow-disks", doubt+"slow disks", r.huntRemedy("disk", "An answer that precedes its sync seldom does harm on a fast disk."))
+	}
+	if mayRestart && !r.MetCrashPoint {
+		add("crash-points", "crash points", r.huntRemedy("crash", "A kill seldom falls between two particular disk calls."))
 	}
 	if r.obstacle(swapScene) == nil && !r.had("", cluster.CanSwapAddresses) {
 		add("addresses", "changed IP addresses", r.rerun("--profile="+swapScene))
@@ -162,6 +173,21 @@ func (r Run) List() (all []record.Omission) {
 // had reports whether the run had a fault of the given kind, or another that uses the capability.
 func (r Run) had(kind string, can cluster.Capability) bool {
 	return slices.Contains(r.Applied.Kinds(), kind) || slices.Contains(r.Applied.Needs(), can)
+}
+
+// hadPowerCut does not go by the capability, which a crash point needs even if it loses no writes.
+func (r Run) hadPowerCut() bool {
+	return slices.Contains(r.Applied.Kinds(), "power") || slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
+		crash, isCrash := s.Fault.(nemesis.Crash)
+		return isCrash && crash.Power
+	})
+}
+
+func (r Run) hadSlowDisk() bool {
+	return slices.ContainsFunc(r.Applied, func(s nemesis.Step) bool {
+		disk, isDisk := s.Fault.(nemesis.Disk)
+		return isDisk && (disk.Trouble == cluster.DiskSlow || disk.Trouble == cluster.DiskStalled)
+	})
 }
 
 // restartedAllSince reports whether all nodes were down at one time, at or after the given one.

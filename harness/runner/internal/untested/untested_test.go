@@ -1,11 +1,13 @@
 package untested
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"senkei/harness/cluster"
 	"senkei/harness/cluster/traits"
 	"senkei/harness/record"
 	"senkei/harness/report"
@@ -28,9 +30,11 @@ func wholeRun() Run {
 		Basics: situation.Basics{Failover: true, MissedWrites: true, BareMajority: true, NeededReturnedNode: true, Refusal: true},
 		Applied: nemesis.Schedule{
 			{Fault: nemesis.Kill{Targets: nemesis.Targets{Names: nodes}}},
-			{Fault: nemesis.Power{}}, {Fault: nemesis.Partition{}}, {Fault: nemesis.Pause{}}, {Fault: nemesis.Delay{}},
+			{Fault: nemesis.Power{}}, {Fault: nemesis.Disk{Trouble: cluster.DiskSlow}},
+			{Fault: nemesis.Partition{}}, {Fault: nemesis.Pause{}}, {Fault: nemesis.Delay{}},
 		},
-		Played: []string{"a", "b"}, Snapshots: 1, Succeeded: map[history.Func]bool{history.CAS: true, history.Delete: true},
+		MetCrashPoint: true,
+		Played:        []string{"a", "b"}, Snapshots: 1, Succeeded: map[history.Func]bool{history.CAS: true, history.Delete: true},
 	}
 }
 
@@ -53,22 +57,28 @@ func TestEachOmissionHasTheRemedyForItsCause(t *testing.T) {
 		"a spared leader": {func(r *Run) { r.Failover, r.Profile = false, "" }, "failover", "--profile=default"},
 		"an unknown one":  {func(r *Run) { r.Failover, r.ReportsLeader = false, false }, "perhaps failover", "`leader`"},
 		"few clients":     {func(r *Run) { r.Failover, r.Clients = false, 1 }, "failover", "--clients=6"},
-		"a short run":     {func(r *Run) { r.Applied, r.Faults.Duration = r.Applied[1:], time.Second }, "restart of all nodes", "--time=1m"},
+		"a short run":     {func(r *Run) { r.Applied, r.Faults.Duration = r.Applied[1:], time.Second }, "restart of all nodes", "without `--time`"},
 		"skipped kills":   {func(r *Run) { r.Applied, r.Faults.Skip = r.Applied[1:], nemesis.Skip{"kill"} }, "restart of all nodes", "--skip"},
-		"endpoints":       {func(r *Run) { r.Applied, r.Runtime.External = r.Applied[:4], true }, "delays", "`faults`"},
+		"endpoints":       {func(r *Run) { r.Applied, r.Runtime.External = r.Applied[:5], true }, "delays", "`faults`"},
 		"a promise": {
 			func(r *Run) { r.NeededReturnedNode, r.PromisesMajority = false, true }, `the promise "available"`, scenes.Availability,
 		},
-		"unset choices":    {func(r *Run) { r.Snapshots, r.ShortLog = 0, []string{"--set=snap=20"} }, "snapshots", "--set=snap=20"},
-		"unseen snapshots": {func(r *Run) { r.Snapshots = 0 }, "perhaps snapshots", "cannot see"},
-		"no replicas":      {func(r *Run) { r.ComparesReplicas = false }, "replicas", "`replicas`"},
-		"failed conflicts": {func(r *Run) { r.Refusal, r.FailedCAS = false, true }, "refusals of cas", "`refused`"},
-		"failed deletes":   {func(r *Run) { r.Succeeded, r.SendsDeletes = nil, true }, "deletes", "No delete succeeded"},
-		"unused deletes":   {func(r *Run) { r.Succeeded = nil }, "deletes", "`--workload delete` does"},
-		"denied deletes":   {func(r *Run) { r.DeleteObstacle = "it ended with 403" }, "deletes", "403"},
-		"late deletes":     {func(r *Run) { r.FirstDelete = time.Minute }, "restart after a delete", "kill-all-twice"},
-		"taken elements":   {func(r *Run) { r.Undelivered = 2 }, "the loss of 2 elements", "unknown outcome"},
-		"slow scenes":      {func(r *Run) { r.Played = r.Played[:1] }, "1 of 2 scenes", "--time=3m"},
+		"unset choices":     {func(r *Run) { r.Snapshots, r.ShortLog = 0, []string{"--set=snap=20"} }, "snapshots", "--set=snap=20"},
+		"unseen snapshots":  {func(r *Run) { r.Snapshots = 0 }, "perhaps snapshots", "cannot see"},
+		"no replicas":       {func(r *Run) { r.ComparesReplicas = false }, "replicas", "`replicas`"},
+		"failed conflicts":  {func(r *Run) { r.Refusal, r.FailedCAS = false, true }, "refusals of cas", "`refused`"},
+		"failed deletes":    {func(r *Run) { r.Succeeded, r.SendsDeletes = nil, true }, "deletes", "No delete succeeded"},
+		"unused deletes":    {func(r *Run) { r.Succeeded = nil }, "deletes", "`--workload delete` does"},
+		"denied deletes":    {func(r *Run) { r.DeleteObstacle = "it ended with 403" }, "deletes", "403"},
+		"late deletes":      {func(r *Run) { r.FirstDelete = time.Minute }, "restart after a delete", "kill-all-twice"},
+		"taken elements":    {func(r *Run) { r.Undelivered = 2 }, "the loss of 2 elements", "unknown outcome"},
+		"slow scenes":       {func(r *Run) { r.Played = r.Played[:1] }, "1 of 2 scenes", "without `--time`"},
+		"slower scenes":     {func(r *Run) { r.Played, r.Faults.Duration = r.Played[:1], 3*time.Minute }, "1 of 2 scenes", "--time=5m"},
+		"skipped crashes":   {func(r *Run) { r.MetCrashPoint, r.Faults.Skip = false, append(r.Faults.Skip, "crash") }, "crash points", "--skip"},
+		"no crash for good": {func(r *Run) { r.Faults.CrashStop, r.Applied = true, r.Applied[3:] }, "the loss of a node", "kill-leader-hold-locks"},
+		"a failed scene":    {func(r *Run) { r.Played, r.EndedByItself = r.Played[:1], true }, "1 of 2 scenes", "`senkei hunt`"},
+		"only a full disk":  {func(r *Run) { r.Applied[2].Fault = nemesis.Disk{Trouble: cluster.DiskFull} }, "slow disks", "`senkei hunt`"},
+		"no crash point":    {func(r *Run) { r.MetCrashPoint = false }, "crash points", "`senkei hunt`"},
 	} {
 		r := wholeRun()
 		c.change(&r)
@@ -144,7 +154,8 @@ func TestTheSizeAndThePromiseRuleOutOmissions(t *testing.T) {
 	require.Empty(t, single.List())
 
 	crashStop := wholeRun()
-	crashStop.Faults.CrashStop, crashStop.Applied, crashStop.NeededReturnedNode = true, crashStop.Applied[2:], false
+	crashStop.Faults.CrashStop, crashStop.Applied, crashStop.NeededReturnedNode = true, slices.Delete(crashStop.Applied, 1, 3), false
+	crashStop.MetCrashPoint = false
 	require.Empty(t, crashStop.List())
 }
 
@@ -184,10 +195,30 @@ func TestTheLineNeedsNoGlossary(t *testing.T) {
 
 func TestManyOmissionsAreAllNamedAndStayOutOfSearches(t *testing.T) {
 	r := wholeRun()
-	r.Basics, r.Applied, r.Snapshots, r.Succeeded = situation.Basics{}, nil, 0, nil
+	r.Basics, r.Applied, r.Snapshots, r.Succeeded, r.MetCrashPoint = situation.Basics{}, nil, 0, nil, false
 	all := append(record.LackingOperations([]history.Func{history.CAS}), r.List()...)
 
 	require.Equal(t, "Not tested: cas, failover, restart of all nodes, partitions, snapshots, bare majority, "+
-		"deletes, power cuts, pauses, delays", report.SummarizeOmissions(all))
+		"deletes, power cuts, slow disks, crash points, pauses, delays", report.SummarizeOmissions(all))
 	require.Len(t, record.SearchNotes(all), 1)
+}
+
+func TestACrashPointTestsPowerCutsOnlyIfItCutsThePower(t *testing.T) {
+	r := wholeRun()
+	r.Applied[1].Fault = nemesis.Crash{Power: true}
+	require.Empty(t, r.List())
+
+	r.Applied[1].Fault = nemesis.Crash{}
+	require.Len(t, r.List(), 1)
+	require.Equal(t, "power cuts", r.List()[0].Summary)
+}
+
+func TestARunOnPlainDisksLeadsToAHuntForCrashPoints(t *testing.T) {
+	r := wholeRun()
+	r.MetCrashPoint, r.Faults.Offers = false, cluster.Offers{}
+	require.Len(t, r.List(), 1)
+	require.Contains(t, r.List()[0].Advice, "`senkei hunt` tests this")
+
+	r.Runtime.External = true
+	require.Contains(t, r.List()[0].Advice, "only if Senkei starts the nodes")
 }
