@@ -74,6 +74,14 @@ func configuredLimits(r container.Resources) cluster.Limits {
 // program runs. The program is started again even if the limit is still refused.
 func (c *Cluster) restartWithLimit(ctx context.Context, p *program, update container.UpdateConfig) error {
 	if err := c.signal(ctx, p, "SIGKILL"); err != nil {
+		s, stateErr := c.state(ctx, p)
+		if stateErr != nil || s.Running {
+			return err
+		}
+
+		// The program has stopped meanwhile, perhaps from the part of the limit that the kernel accepted. It stays down, like
+		// any program that its limit or another fault has killed.
+		_, err = c.cli.ContainerUpdate(ctx, p.container, update)
 		return err
 	}
 

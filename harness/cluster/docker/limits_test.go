@@ -36,3 +36,23 @@ func TestAProgramRunsAgainIfItsLimitIsRefused(t *testing.T) {
 	require.ErrorContains(t, err, "refused")
 	require.False(t, isDead.Load())
 }
+
+func TestAProgramStaysDownIfItDiesWhileItsLimitIsSet(t *testing.T) {
+	var updates, starts atomic.Int32
+	c := &Cluster{cli: connect(t, func(w http.ResponseWriter, r *http.Request) {
+		switch path.Base(r.URL.Path) {
+		case "update":
+			updates.Add(1)
+		case "start":
+			starts.Add(1)
+		}
+		fmt.Fprint(w, `{"State":{"Running":false,"OOMKilled":true,"ExitCode":137}}`)
+	})}
+	p := &program{container: "n1"}
+	p.memoryLimited.Store(true)
+
+	require.NoError(t, c.restartWithLimit(t.Context(), p, container.UpdateConfig{}))
+	require.EqualValues(t, 1, updates.Load())
+	require.Zero(t, starts.Load())
+	require.Empty(t, p.crashes)
+}
