@@ -23,8 +23,8 @@ import (
 	"senkei/internal/base/redact"
 )
 
-// removeTimeout limits how long it may take to remove all of a run's containers, volumes and networks.
-const removeTimeout = time.Minute
+// stopTimeout limits how long it may take to collect the exits and the logs of a run's containers.
+const stopTimeout = time.Minute
 
 // maxIdleAgentConns is how many connections to one agent are kept for later commands. A partition tests many links of a
 // node at once, and each new connection costs a round trip through the daemon.
@@ -109,9 +109,9 @@ func (c *Cluster) Nodes() []history.NodeID { return slices.Clone(c.order) }
 // also returns any [Cluster.RuntimeFailure].
 func (c *Cluster) Close() error {
 	c.closeOnce.Do(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
-		c.closeErr = errors.Join(c.stop(ctx), c.release(ctx))
+		c.closeErr = errors.Join(c.stop(ctx), c.release())
 	})
 	return c.closeErr
 }
@@ -124,7 +124,7 @@ func (c *Cluster) Close() error {
 // publishes, so there are no addresses if the daemon runs on another machine.
 func (c *Cluster) Detach() (map[history.NodeID]string, error) {
 	c.closeOnce.Do(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
 		stopErr := c.stop(ctx)
 		var err error
@@ -155,14 +155,13 @@ func (c *Cluster) stop(ctx context.Context) error {
 // cleanUpFailedStart removes the resources of a failed start. It uses a fresh context, so that the cleanup also works
 // after the run was interrupted.
 func (c *Cluster) cleanUpFailedStart(cause error) error {
-	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	return errors.Join(cause, c.releaseHelpers(ctx), c.release(ctx))
+	return errors.Join(cause, c.releaseHelpers(ctx), c.release())
 }
 
-func (c *Cluster) release(ctx context.Context) error {
-	_, err := remove(ctx, c.cli, c.labels(), func(map[string]string) bool { return true }, func(string) {})
-	return errors.Join(err, c.disks.Close(), c.dir.Remove(), c.closeConnections())
+func (c *Cluster) release() error {
+	return errors.Join(c.removeResources(), c.disks.Close(), c.dir.Remove(), c.closeConnections())
 }
 
 // closeConnections closes the connections to the agents, the relay, the nodes and the daemon.

@@ -37,6 +37,29 @@ func Heal(ctx context.Context, judge *owner.Reaper, log func(string)) (int, erro
 	return remove(ctx, cli, map[string]string{dockerapi.OwnerLabel: ""}, orphaned, log)
 }
 
+const (
+	// removeTimeout limits how long it may take to remove all of a run's resources. A daemon that other runs keep busy can
+	// take minutes, and giving up would leave the resources behind.
+	removeTimeout = 10 * time.Minute
+	// pingTimeout limits the wait for a daemon that does not answer at all.
+	pingTimeout = time.Minute
+)
+
+// removeResources removes the cluster's containers, networks, volumes and private images.
+func (c *Cluster) removeResources() error {
+	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
+	defer cancel()
+
+	pingCtx, cancelPing := context.WithTimeout(ctx, pingTimeout)
+	defer cancelPing()
+	if _, err := c.cli.Ping(pingCtx); err != nil {
+		return fmt.Errorf("remove the run's containers: %w", dockerapi.ExplainError(err))
+	}
+
+	_, err := remove(ctx, c.cli, c.labels(), func(map[string]string) bool { return true }, func(string) {})
+	return err
+}
+
 // remove removes the resources that carry all the given labels and that the selected callback accepts. A
 // label with an empty value matches any value.
 //
