@@ -20,7 +20,7 @@ type Options struct {
 	// KeepPollConnections reuses the connections over which nodes are asked for their leader and their state. They are
 	// never closed, so this suits only a process that ends with the run.
 	KeepPollConnections bool
-	// Trace, if not nil, is called with every request and its classified response.
+	// Trace, if not nil, is called with every request and its classified response. The operation waits until it returns.
 	Trace func(Exchange)
 	// Isolation is the isolation level that transactions request. See [Description.Isolation].
 	Isolation string

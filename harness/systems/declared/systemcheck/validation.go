@@ -47,6 +47,9 @@ type Validation struct {
 	suspicions []string // the problems that may be bugs in the store
 	exchanges  []declared.Exchange
 
+	// afterStep, if not nil, is called between two steps of an operation, which waits for it; see steps.go.
+	afterStep func()
+
 	lastProblem declared.Exchange // the request and response that caused the latest reported problem
 
 	answers map[string]int // number of occurrences of each response
@@ -108,6 +111,9 @@ func (v *Validation) System() cluster.System {
 	o.Trace = func(e declared.Exchange) {
 		v.exchanges = append(v.exchanges, e)
 		v.answers[e.Answer]++
+		if e.Is == "next" && v.afterStep != nil {
+			v.afterStep()
+		}
 	}
 	o.Waits = func(text string) { fmt.Fprintf(v.out, "  %s\n", textfmt.Escape(v.d.Redact(text))) }
 	v.sys = declared.New(v.d, o)
@@ -170,6 +176,7 @@ func (v *Validation) checkHealthyCluster(ctx context.Context, roles cluster.Role
 		return false
 	}
 
+	v.checkSteps(ctx)
 	v.checkFollowers(ctx)
 	v.checkChanges(ctx)
 	v.checkPrograms(ctx)
@@ -412,8 +419,12 @@ func (v *Validation) invoke(
 		lines = append(lines, fmt.Sprintf("    nothing was asked: %v", err))
 	}
 	for _, e := range v.exchanges {
+		asked := "    asked     "
+		if in.F == history.CAS && e.Input.F != history.CAS { // another client's request, between the steps
+			asked = "    meanwhile "
+		}
 		lines = append(lines,
-			"    asked     "+e.Request,
+			asked+e.Request,
 			"    answered  "+cmp.Or(description.TrimNewline(e.Answer), "(nothing)"),
 			fmt.Sprintf("    which is  %s%s", e.Is, classificationReason(e)))
 	}
