@@ -142,6 +142,9 @@ func exchangeLines(f *recorded.Facts) (lines []string) {
 			head += "  <- " + o.Role
 		}
 		lines = append(lines, head)
+		if o.Exchanges.HasSteps() {
+			lines = append(lines, "  (several steps, which may not be atomic)")
+		}
 		for _, e := range o.Exchanges {
 			quote("  > ", e.Request)
 			quote("  < ", e.Reply)

@@ -12,6 +12,7 @@ import (
 	"senkei/history"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/exchange"
+	"senkei/internal/base/textfmt"
 )
 
 // descriptionHint returns a note that advises checking the user's description, or nothing. A mistake in a description
@@ -66,6 +67,24 @@ func ruleHint(t record.Record, v checker.Verdict) []string {
 			"If the store may still apply a request after that answer, class it `is: info`.", op.In.F.Noun(), cause)}
 	}
 	return nil
+}
+
+// stepsHint returns a note that the steps of an operation may not be atomic, if others changed its key meanwhile. The
+// built-in descriptions get none, because their users could do nothing about it.
+func stepsHint(t record.Record, steps proofSteps) []string {
+	if len(steps.overlapping) == 0 || checkCommand(t) == "" {
+		return nil
+	}
+
+	op := steps.interleaved
+	others := textfmt.Enumerate(textfmt.Names(steps.overlapping, history.Op.Request))
+	hint := fmt.Sprintf("The steps of `%s` may not be atomic: %s overlapped %s. The report has their requests.",
+		op.In.F, op.Request(), others)
+	if op.In.F == history.CAS && slices.ContainsFunc(steps.overlapping, isDelete) {
+		hint += " If a key's versions begin again after a delete, this is a mistake in the description, " +
+			"which `senkei system check` finds."
+	}
+	return []string{hint}
 }
 
 // holdsValue reports whether a result is the written value, or has it among its nested elements.

@@ -26,7 +26,7 @@ import (
 func (rc *runChecker) logs() nodelog.Logs { return rc.dir.Logs(rc.test) }
 
 // gatherFacts returns the facts of a failed run. For any other, it removes the files that only a failure needs.
-func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *parallel.History) *facts.Facts {
+func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *parallel.History, steps proofSteps) *facts.Facts {
 	t, files := rc.test, rc.dir.Files()
 	if r.Checks.Status != checker.Invalid && !r.NodeFailed() {
 		rc.discardEvidence(r.Checks.Status)
@@ -36,6 +36,7 @@ func (rc *runChecker) gatherFacts(ctx context.Context, r record.Result, h *paral
 	defer stop()
 	f := facts.OfCore(checker.CoreOf(r.Checks.Evidence))
 	f.Lasting = lastingKinds(t)
+	steps.addTo(f)
 	rc.addExchanges(f, h)
 	rc.addDeaths(ctx, f, r)
 	if f.Window == nil {

@@ -175,9 +175,10 @@ func (rc *runChecker) write(ctx context.Context, checked *pipeline.Result, lim c
 	}
 
 	h.Illustrate(ctx, r.Checks)
-	r.Notes = append(r.Notes, ruleHint(t, r.Checks)...)
+	steps := rc.findSteps(r.Checks, h)
+	r.Notes = slices.Concat(r.Notes, ruleHint(t, r.Checks), stepsHint(t, steps))
 	r.Replay = cmp.Or(replayCommand(rc.dir, t, r.Checks), t.Replay)
-	r.Facts = rc.gatherFacts(ctx, r, h)
+	r.Facts = rc.gatherFacts(ctx, r, h, steps)
 	if rc.Limits.Orders {
 		r.History = &h.History
 	}

@@ -58,9 +58,9 @@ type Window struct {
 
 // Operation is an operation with its raw requests and replies, if the run kept them.
 type Operation struct {
-	Op        history.Op          `json:"operation"`
-	Role      string              `json:"role,omitempty"` // such as "the lost write"
-	Exchanges []exchange.Exchange `json:"exchanges,omitempty"`
+	Op        history.Op    `json:"operation"`
+	Role      string        `json:"role,omitempty"` // such as "the lost write"
+	Exchanges exchange.List `json:"exchanges,omitempty"`
 }
 
 // Fault is a fault, and the scene that it was part of, if any.
@@ -122,8 +122,26 @@ func OfCore(core *checker.Core) *Facts {
 	default:
 		f.setProof(core)
 	}
-	slices.SortFunc(f.Operations, func(a, b Operation) int { return cmp.Compare(a.Op.Invoke, b.Op.Invoke) })
+	f.sortOperations()
 	return f
+}
+
+// Include adds to f.Operations those of ops that it lacks, with the given role. The caller limits their number.
+func (f *Facts) Include(role string, ops ...history.Op) {
+	for _, op := range ops {
+		if !f.hasOperation(op) {
+			f.Operations = append(f.Operations, Operation{Op: op, Role: role})
+		}
+	}
+	f.sortOperations()
+}
+
+func (f *Facts) sortOperations() {
+	slices.SortFunc(f.Operations, func(a, b Operation) int { return cmp.Compare(a.Op.Invoke, b.Op.Invoke) })
+}
+
+func (f *Facts) hasOperation(op history.Op) bool {
+	return slices.ContainsFunc(f.Operations, func(o Operation) bool { return o.Op.ID == op.ID })
 }
 
 func (f *Facts) setLoss(l checker.Loss, finalRead history.Op) {
@@ -179,8 +197,7 @@ func (f *Facts) setProof(proof *checker.Core) {
 }
 
 func (f *Facts) addOperation(op history.Op, role string) {
-	isListed := slices.ContainsFunc(f.Operations, func(o Operation) bool { return o.Op.ID == op.ID })
-	if op.ID >= 0 && !isListed && len(f.Operations) < maxOperations { // a negative ID stands for the initial state
+	if op.ID >= 0 && !f.hasOperation(op) && len(f.Operations) < maxOperations { // a negative ID stands for the initial state
 		f.Operations = append(f.Operations, Operation{Op: op, Role: role})
 	}
 }

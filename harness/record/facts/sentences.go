@@ -172,11 +172,11 @@ func describeLastFaults(faults []Fault) string {
 	return "Faults before the failure, latest first: " + textfmt.JoinClauses(last, 3) + "."
 }
 
-// describeResent warns if a refused update took several requests, as after a redirect.
+// describeResent warns if a refused update was sent more than once, as after a redirect.
 func (f *Facts) describeResent() string {
 	for _, o := range f.Operations {
 		wasRefused := !o.Op.In.ReadOnly() && o.Op.Outcome != history.Unknown && !o.Op.Changed()
-		if wasRefused && len(o.Exchanges) > 1 && o.Op.In.Value == f.Witness.Out.Value {
+		if wasRefused && o.Exchanges.IsResent() && o.Op.In.Value == f.Witness.Out.Value {
 			return textfmt.Sentence(o.Op.Request() + " took several requests, so a node that it tried earlier may have applied it")
 		}
 	}

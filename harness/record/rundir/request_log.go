@@ -90,7 +90,8 @@ func (w *RequestLog) Add(op history.Op, exchanges []exchange.Exchange) {
 	}
 	r := record{Process: op.Process, End: op.End}
 	for _, e := range exchanges {
-		r.Exchanges = append(r.Exchanges, exchange.Exchange{Request: w.clean(e.Request), Reply: w.clean(e.Reply)})
+		e.Request, e.Reply = w.clean(e.Request), w.clean(e.Reply)
+		r.Exchanges = append(r.Exchanges, e)
 	}
 	w.err = json.NewEncoder(w.packer).Encode(r)
 	if w.file.bytes >= w.segmentBytes {
@@ -139,8 +140,8 @@ func (w *RequestLog) Close() {
 }
 
 // FindRequests returns the exchanges of those operations that the log in dir holds, by operation ID.
-func FindRequests(dir string, ops []history.Op) map[int][]exchange.Exchange {
-	found := map[int][]exchange.Exchange{}
+func FindRequests(dir string, ops []history.Op) map[int]exchange.List {
+	found := map[int]exchange.List{}
 	segments, _ := os.ReadDir(dir) // a run need not have a log
 	for i, segment := range segments {
 		wanted := map[string]int{}
@@ -158,7 +159,7 @@ func FindRequests(dir string, ops []history.Op) map[int][]exchange.Exchange {
 }
 
 // search adds to found the records of a segment whose beginnings are wanted. It stops at any damage.
-func search(path string, wanted map[string]int, found map[int][]exchange.Exchange) {
+func search(path string, wanted map[string]int, found map[int]exchange.List) {
 	file, err := os.Open(path)
 	if err != nil {
 		return

@@ -26,7 +26,7 @@ func TestAFullLogKeepsItsBeginningAndItsEnd(t *testing.T) {
 	segments, err := os.ReadDir(w.dir)
 	require.NoError(t, err)
 	require.Len(t, segments, maxSegments)
-	require.Equal(t, map[int][]exchange.Exchange{0: {{Request: "0"}}, 39: {{Request: "39"}}},
+	require.Equal(t, map[int]exchange.List{0: {{Request: "0"}}, 39: {{Request: "39"}}},
 		FindRequests(w.dir, []history.Op{ops[0], ops[10], ops[39]}))
 }
 
@@ -37,5 +37,5 @@ func TestSecretsAreMaskedEvenIfCutOrEncoded(t *testing.T) {
 	list.Add(padding+"hunter2hunter", "\xff aHVudGVyMmh1bnRlc", nil)
 	w.Add(history.Op{}, list)
 	w.Close()
-	require.Equal(t, []exchange.Exchange{{Request: padding + "$PW…", Reply: `"\xff $PW"`}}, FindRequests(w.dir, []history.Op{{}})[0])
+	require.Equal(t, exchange.List{{Request: padding + "$PW…", Reply: `"\xff $PW"`}}, FindRequests(w.dir, []history.Op{{}})[0])
 }

@@ -168,6 +168,7 @@ func (c *client) runSteps(
 			}
 			maps.Copy(scope.Taken, q.CaptureDefaults())
 			maps.Copy(scope.Taken, taken)
+			noteNextStep(ctx)
 			c.session.Advance()
 			continue
 		}

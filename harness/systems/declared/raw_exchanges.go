@@ -24,6 +24,13 @@ func (c *client) send(ctx context.Context, conn protocol.Conn, r protocol.Reques
 	return a, err
 }
 
+// noteNextStep notes that the reply to the latest [client.send] leads to the operation's next step.
+func noteNextStep(ctx context.Context) {
+	if list := exchange.FromContext(ctx); list != nil {
+		(*list)[len(*list)-1].Next = true
+	}
+}
+
 func (c *client) rawRequest(r protocol.Request) string {
 	if r.Statement != "" {
 		return r.String()

@@ -4,6 +4,7 @@ package exchange
 import (
 	"context"
 	"errors"
+	"slices"
 )
 
 // ErrDeclined marks the error of a read to which the store replied, without saying that it had failed as a server. HTTP's
@@ -14,6 +15,8 @@ var ErrDeclined = errors.New("the store declined the read")
 type Exchange struct {
 	Request string `json:"request"`
 	Reply   string `json:"reply"` // or the reason why none came
+	// Next is set if the reply led to the operation's next step. Any other further request repeats the operation.
+	Next bool `json:"next,omitempty"`
 }
 
 const (
@@ -45,9 +48,19 @@ func (l *List) Add(request, reply string, err error) {
 		reply = "no answer: " + err.Error()
 	}
 	if len(*l) == maxExchanges {
-		*l = append((*l)[:maxExchanges-2], Exchange{"…", "…"})
+		*l = append((*l)[:maxExchanges-2], Exchange{Request: "…", Reply: "…"})
 	}
-	*l = append(*l, Exchange{Clip(request), Clip(reply)})
+	*l = append(*l, Exchange{Request: Clip(request), Reply: Clip(reply)})
+}
+
+// HasSteps reports whether the operation went on after one of its steps.
+func (l List) HasSteps() bool {
+	return slices.ContainsFunc(l, func(e Exchange) bool { return e.Next })
+}
+
+// IsResent reports whether the operation was begun more than once, as after a redirect.
+func (l List) IsResent() bool {
+	return len(l) > 1 && slices.ContainsFunc(l[:len(l)-1], func(e Exchange) bool { return !e.Next })
 }
 
 // Clip cuts text to [MaxBytes]. Its ellipsis lets package redact find a secret that it has cut in two.
