@@ -233,8 +233,8 @@ func (d *parsedStep) addField(f field, unknownKind bool) {
 	}
 }
 
-// interpret returns Senkei's name and value for a field. The name is empty if the step can have no such field.
-func (d *parsedStep) interpret(f field) (string, any) {
+// fieldNames returns Senkei's names for the fields that the step can have, besides its fault.
+func (d *parsedStep) fieldNames() []string {
 	accepted := slices.Concat(d.parameters(), timingFields,
 		[]string{"targets", "count", "led", "guess", "begun", "triggered", "stagger", "order"})
 	if d.kind == "disk" {
@@ -243,6 +243,12 @@ func (d *parsedStep) interpret(f field) (string, any) {
 	if d.takes("links") {
 		accepted = append(accepted, "from", "to", "between")
 	}
+	return accepted
+}
+
+// interpret returns Senkei's name and value for a field. The name is empty if the step can have no such field.
+func (d *parsedStep) interpret(f field) (string, any) {
+	accepted := d.fieldNames()
 	number, unit, isQuantity := splitUnit(f.text())
 	if stem, inMilliseconds := strings.CutSuffix(f.name, "-ms"); (inMilliseconds || f.name == "ms") && isQuantity && unit == "" {
 		f.name = stem
