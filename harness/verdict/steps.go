@@ -101,13 +101,11 @@ func (s proofSteps) addTo(f *facts.Facts) {
 
 // overlappingUpdates returns a few of the updates that were open at the same time as op, in the order of invocation.
 // recorded holds all operations on its key. If there are too many, it keeps the last delete, and the latest others.
-//
-// It compares times instead of positions, by which an update with an unknown outcome would overlap all later ones.
 func overlappingUpdates(op history.Op, recorded []history.Op) []history.Op {
 	var updates []history.Op
 	lastDelete := -1
 	for _, other := range recorded {
-		if other.ID == op.ID || !mayHaveWritten(other) || other.End < op.Start || op.End < other.Start {
+		if other.ID == op.ID || !mayHaveWritten(other) || endsBefore(other, op) || endsBefore(op, other) {
 			continue
 		}
 		if isDelete(other) {
@@ -122,6 +120,10 @@ func overlappingUpdates(op history.Op, recorded []history.Op) []history.Op {
 	}
 	return updates[first:]
 }
+
+// endsBefore reports whether a's client had stopped waiting when b began. Positions decide where times are equal, as they
+// often are in a simulation. Times decide for an unknown outcome, which by its position overlaps all later operations.
+func endsBefore(a, b history.Op) bool { return a.Complete < b.Invoke || a.End < b.Start }
 
 func mayHaveWritten(op history.Op) bool {
 	return op.Outcome != history.Failed && !op.In.ReadOnly() && !op.WasReadOnly()

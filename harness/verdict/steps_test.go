@@ -66,7 +66,8 @@ func TestInterleavedStepsAreShownWithTheirRequests(t *testing.T) {
 	warnings, bugReport := checkWithRequests(t, overwrittenEvents, twoSteps)
 	require.Regexp(t, "The steps of `cas` may not be atomic: .* from 1 to 2 overlapped .* delete and .* write of 3", warnings)
 	require.Contains(t, warnings, "versions begin again")
-	require.Regexp(t, `(?s)may not be atomic\)\n  > GET /k1\n  < version 1\n  > PUT /k1\?version=1.*to delete.*to write`, bugReport)
+	require.Contains(t, bugReport, "may not be atomic)\n  > GET /k1\n  < version 1\n  > PUT /k1?version=1")
+	require.Regexp(t, `(?s)request to delete.*request to write`, bugReport)
 }
 
 func TestARepeatedRequestHasNoSteps(t *testing.T) {
@@ -91,6 +92,16 @@ func TestStepsAreNotTakenForAnotherNode(t *testing.T) {
 	require.Contains(t, bugReport, "a node that it tried earlier")
 	_, bugReport = checkWithRequests(t, failed, twoSteps)
 	require.NotContains(t, bugReport, "a node that it tried earlier")
+}
+
+func TestUpdatesThatFollowAtOnceDoNotOverlap(t *testing.T) {
+	write := history.Input{F: history.Write}
+	recorded := []history.Op{
+		{ID: 0, In: write, Outcome: history.Unknown, Invoke: 0, Complete: history.Never, End: 1},
+		{ID: 1, In: write, Outcome: history.OK, Invoke: 1, Complete: 2, Start: 2, End: 2},
+		{ID: 2, In: write, Outcome: history.OK, Invoke: 3, Complete: 4, Start: 2, End: 2},
+	}
+	require.Empty(t, overlappingUpdates(recorded[1], recorded))
 }
 
 func TestTheLastDeleteIsKeptAmongManyUpdates(t *testing.T) {
