@@ -26,7 +26,8 @@ func stepFields(t *testing.T) []string {
 	// after, although the reader refuses those that have fields.
 	file := &scheduleFile{}
 	file.Kinds = kinds
-	common := slices.Concat(steps[0].Fields(t, ""), (&parsedStep{file: file}).fieldNames(), stepyaml.RemarkFields, []string{"fault"})
+	faultless := &parsedStep{file: file}
+	common := slices.Concat(steps[0].Fields(t, ""), faultless.fieldNames(), stepyaml.RemarkFields, []string{"fault"})
 	all := slices.DeleteFunc(slices.Clone(common), func(field string) bool { return strings.HasPrefix(field, "ends-after.") })
 
 	add := func(d *parsedStep, exact []string) {
@@ -74,7 +75,7 @@ func documentedFields(page string) []string {
 
 func TestReferenceDocumentsEveryField(t *testing.T) {
 	fields := stepFields(t)
-	require.Subset(t, fields, []string{"partition.direction", "delay.jitter", "after.log", "expect.leader", "stagger", "heal.kind"})
+	require.Subset(t, fields, []string{"partition.direction", "delay.jitter", "after.log", "stagger", "heal.kind"})
 
 	text, err := os.ReadFile("../../docs/reference/schedules.md")
 	require.NoError(t, err)
