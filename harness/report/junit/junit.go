@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"senkei/checker"
 	"senkei/internal/base/textfmt"
@@ -96,20 +97,41 @@ func Write(w io.Writer, name string, cases []Case) error {
 	return err
 }
 
-// lineRunes is the maximum length of a line of text, in characters. Lines are limited because CI servers
-// refuse large files.
-const lineRunes = 2000
+// Text is limited because CI servers refuse large files. Both limits count characters.
+const (
+	lineRunes = 2000
+	// paragraphRunes bounds a line of details or warnings before it is folded. It leaves room for a list of all attacks.
+	paragraphRunes = 32 * lineRunes
+)
 
 // clean escapes control characters, because XML 1.0 cannot represent most of them. It also shortens the line to
 // lineRunes.
 func clean(line string) string { return textfmt.Abridge(textfmt.Escape(line), lineRunes) }
 
+// joinLines escapes lines as clean does, but folds the long ones. Abridging would reduce a long list to its label.
 func joinLines(lines []string) string {
-	cleaned := make([]string, len(lines))
-	for i, line := range lines {
-		cleaned[i] = clean(line)
+	var folded []string
+	for _, line := range lines {
+		folded = append(folded, fold(textfmt.Truncate(textfmt.Escape(line), paragraphRunes))...)
 	}
-	return strings.Join(cleaned, "\n")
+	return strings.Join(folded, "\n")
+}
+
+// fold splits text into lines of at most lineRunes. It breaks between the items of a list if it can, or else between words.
+func fold(text string) (lines []string) {
+	for utf8.RuneCountInString(text) > lineRunes {
+		line := string([]rune(text)[:lineRunes])
+		for _, separator := range []string{", ", " "} {
+			if i := strings.LastIndex(line, separator); i > len(line)/2 {
+				line = line[:i+len(separator)]
+				break
+			}
+		}
+
+		lines = append(lines, strings.TrimSuffix(line, " "))
+		text = text[len(line):]
+	}
+	return append(lines, text)
 }
 
 // seconds formats a duration as a decimal number of seconds. It never uses an exponent, because JUnit's schema does not

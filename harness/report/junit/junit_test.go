@@ -36,6 +36,22 @@ func TestOnlyAValidVerdictPasses(t *testing.T) {
 	require.Equal(t, "1.500", suite.Seconds)
 }
 
+func TestALongListStaysWhole(t *testing.T) {
+	list := "register on 3 nodes: " + strings.Repeat("kill after rename of *.log, ", 300) + "the last attack"
+	text := roundTrip(t, "hunt", Case{Status: Passed, Details: []string{list}}).Cases[0].Output
+
+	require.Equal(t, list, strings.ReplaceAll(text, ",\n", ", "))
+	for line := range strings.SplitSeq(text, "\n") {
+		require.LessOrEqual(t, len(line), lineRunes)
+	}
+}
+
+func TestAHugeLineIsCutOff(t *testing.T) {
+	text := roundTrip(t, "run", Case{Status: Passed, Details: []string{strings.Repeat("x", 1<<20)}}).Cases[0].Output
+	require.Less(t, len(text), 2*paragraphRunes)
+	require.True(t, strings.HasSuffix(text, "…"))
+}
+
 func FuzzAnyTextGivesValidXML(f *testing.F) {
 	for _, text := range []string{`]]></failure><x a="'&`, "\x00\x1b[31m\r\n", "\xff\xfe", "\uffff\ufffe", strings.Repeat("é", 5000)} {
 		f.Add(text)
