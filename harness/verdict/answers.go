@@ -10,6 +10,7 @@ import (
 	"senkei/checker/election"
 	"senkei/checker/parallel"
 	"senkei/checker/replicas"
+	"senkei/harness/record/signature"
 	"senkei/harness/verdict/internal/liveness"
 	"senkei/history"
 	"senkei/internal/base/textfmt"
@@ -18,12 +19,9 @@ import (
 // This file has the checks whose facts have two readings: the store is broken, or its description lacks a line. Each leaves
 // the run unknown, and names that line.
 
-// answerRulesProperty names the verdicts on how well the description's rules fit the store's answers.
-const answerRulesProperty = "rules for answers"
-
 func misunderstood(reason string, remedy checker.Remedy) checker.Verdict {
 	return checker.Verdict{
-		Property: answerRulesProperty, Kind: checker.NotUnderstood, Summary: checker.SummaryUnknown, Reason: reason, Remedy: remedy,
+		Property: signature.AnswerRules, Kind: checker.NotUnderstood, Summary: checker.SummaryUnknown, Reason: reason, Remedy: remedy,
 	}
 }
 

@@ -46,6 +46,9 @@ const (
 	Expectations    = "expectations" // of the run's schedule
 )
 
+// AnswerRules is the property of the verdicts on how well a description's rules fit the store's answers.
+const AnswerRules = "rules for answers"
+
 // The symptoms that are not the summary of a verdict.
 const (
 	StaleRead       = "stale read"
@@ -76,6 +79,10 @@ func (s Signature) IsOf(property string) bool { return s.Property == property }
 func (s Signature) IsViolation() bool {
 	return !s.IsZero() && s != Unchecked && !slices.Contains([]string{Exit, Down, Undecided}, s.Symptom)
 }
+
+// IsOfStore reports whether s is a symptom of the store, which a user may want to list as known. The others call for a
+// complete run, or for another rule in the description.
+func (s Signature) IsOfStore() bool { return s != Unchecked && !s.IsOf(AnswerRules) }
 
 // WithoutCause returns s without its fault and its detail.
 func (s Signature) WithoutCause() Signature {

@@ -4,7 +4,6 @@ import (
 	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/record"
-	"senkei/harness/record/signature"
 	"senkei/internal/run/experiment"
 	"senkei/internal/run/tally"
 )
@@ -66,7 +65,7 @@ func newTry(run *experiment.Run, target experiment.Target) Try {
 	}
 
 	for _, f := range fresh {
-		if f.Signature != signature.Unchecked { // no list covers that
+		if f.Signature.IsOfStore() {
 			try.unlisted = append(try.unlisted, f.Entry())
 		}
 	}

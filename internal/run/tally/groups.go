@@ -142,7 +142,7 @@ func (t *Tally) newGroup(s signature.Signature, o Outcome, runs []Run) Group {
 		}
 	}
 	for _, f := range entries {
-		if f.Signature != signature.Unchecked {
+		if f.Signature.IsOfStore() || o == Known {
 			g.Entries = append(g.Entries, f.Entry())
 		}
 	}

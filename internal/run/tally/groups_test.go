@@ -62,6 +62,18 @@ func TestTheEntriesOfTheGroupsMakeAllRunsKnown(t *testing.T) {
 	require.Equal(t, []string{"mended"}, count(known).Unmatched())
 }
 
+func TestAMissingRuleIsNotOfferedAsAKnownFailure(t *testing.T) {
+	missing := signature.Failure{Signature: signature.Signature{Property: "rules for answers", Symptom: signature.Undecided}, Secondary: true}
+	run := Run{Outcome: Violated, Failures: signature.Failures{loss, missing}}
+
+	var all Tally
+	all.AddRun(run)
+	require.Equal(t, []string{loss.Entry()}, all.Groups()[0].Entries)
+
+	listed := Tally{Known: signature.Known{loss.Entry(), missing.Entry()}}
+	require.Equal(t, Known, listed.AddRun(run), "a file that has the line still works")
+}
+
 func TestEveryGroupGetsAnExample(t *testing.T) {
 	var e Examples
 	require.True(t, e.Admit(nil, signature.Failures{loss}, 1))
