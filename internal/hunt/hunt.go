@@ -13,6 +13,7 @@ package hunt
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"time"
 
 	"senkei/harness"
@@ -43,6 +44,10 @@ type Settings struct {
 	Setup runsetup.Options
 	// NodesGiven is set if the user chose Setup.NodeCount. The hunt then tries no other size.
 	NodesGiven bool
+	// RateMax, unless it is 0, bounds the operations per second of each run.
+	RateMax float64
+	// Jobs bounds the runs at a time. If it is 0, the bound is lanesMax on real nodes, and one for each CPU in a simulation.
+	Jobs int
 	// KeepGoing makes the hunt go on after a violation. It always does after one that is Known.
 	KeepGoing  bool
 	Known      signature.Known
@@ -72,6 +77,10 @@ type Hunt struct {
 	disk string
 	// bypass describes how the nodes have evaded a network fault. That ends the hunt.
 	bypass string
+	// stopReason is [Outcome.StopReason].
+	stopReason string
+	// hasUnderstood is set once the description's rules have fitted the answers of a run.
+	hasUnderstood bool
 	// survived lists the families whose fault has hit all nodes in a valid run, even if no scene was played to its end.
 	survived []family
 
@@ -98,8 +107,9 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 		return nil, err
 	}
 
-	// A hunt chooses its own load and faults, so it has no flags for them.
-	setup.Clients, setup.Keys, setup.OpsPerKey = runsetup.DefaultClients, runsetup.DefaultKeys, runsetup.DefaultOpsPerKey
+	// A hunt chooses its own keys and faults, so it has no flags for them.
+	setup.Clients = cmp.Or(setup.Clients, runsetup.DefaultClients)
+	setup.Keys, setup.OpsPerKey = min(runsetup.DefaultKeys, setup.Clients), runsetup.DefaultOpsPerKey
 	setup.OpTimeout = harness.Duration(runsetup.DefaultOpTimeout)
 	if err := setup.ApplyDefaults(sys, runsetup.Explicit{NodeCount: s.NodesGiven, Nemesis: true}); err != nil {
 		return nil, err
@@ -126,6 +136,14 @@ func New(ctx context.Context, s Settings) (*Hunt, error) {
 
 // IsGoSim reports whether the hunt simulates Go programs, on virtual time.
 func (h *Hunt) IsGoSim() bool { return h.Setup.Runtime == record.GoSim }
+
+// JobsMax returns how many runs may be played at a time.
+func (h *Hunt) JobsMax() int {
+	if h.IsGoSim() {
+		return cmp.Or(h.Jobs, runtime.NumCPU())
+	}
+	return cmp.Or(h.Jobs, lanesMax)
+}
 
 // Budget returns the time for the whole hunt.
 func (h *Hunt) Budget() time.Duration { return time.Duration(h.Setup.Time) }
@@ -187,7 +205,7 @@ func (h *Hunt) chooseRuntime(ctx context.Context) (*runsetup.Plan, error) {
 }
 
 // openRunner builds the store, and adds its versions to h.System.
-func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experiment.Runner, error) {
+func (h *Hunt) openRunner(ctx context.Context, rt runtimes.Runtime) (experiment.Runner, error) {
 	options := experiment.Options{ResultsDir: h.ResultsDir, Version: h.Setup.Version, Check: h.Check, Progress: h.Progress}
 	if h.IsGoSim() {
 		runner, err := simrunner.New(ctx, h.System, h.Setup.Test, simrunner.Options{
@@ -202,7 +220,7 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 
 	// Runs on real nodes are judged when the loop hands them over; see liveHunt.check.
 	options.Check = nil
-	runner, err := h.Setup.NewLiveRunner(ctx, h.System, runtime, options)
+	runner, err := h.Setup.NewLiveRunner(ctx, h.System, rt, options)
 	if err != nil {
 		return nil, err
 	}
@@ -212,7 +230,7 @@ func (h *Hunt) openRunner(ctx context.Context, runtime runtimes.Runtime) (experi
 
 // play makes all runs of the hunt on runner.
 func (h *Hunt) play(ctx context.Context, runner experiment.Runner) error {
-	h.loop.Runner = runner
+	h.loop.Runner, h.loop.Jobs = runner, h.JobsMax()
 	h.startBudget()
 	if h.IsGoSim() {
 		return h.playSeeds(ctx)
@@ -224,7 +242,8 @@ func (h *Hunt) play(ctx context.Context, runner experiment.Runner) error {
 func (h *Hunt) end(ctx context.Context, err error) (Outcome, error) {
 	switch {
 	case ctx.Err() != nil:
-		h.tally.AddGap("the hunt was interrupted")
+		h.stopReason = "the hunt was interrupted"
+		h.tally.AddGap("%s", h.stopReason)
 		err = nil
 	case err != nil && h.tally.Total().Runs == 0:
 		return Outcome{}, err

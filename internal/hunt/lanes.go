@@ -6,7 +6,7 @@ import "time"
 // share a machine.
 
 const (
-	// lanesMax is the largest number of runs at a time.
+	// lanesMax is the largest number of runs at a time, unless the user gives another.
 	lanesMax = 3
 	// heavyStartTime is the time to start from which a store is taken to need the machine for itself.
 	heavyStartTime = 15 * time.Second
@@ -63,7 +63,7 @@ func (h *liveHunt) lanes() int {
 	// The first run is alone until the store has served for a second, which shows how heavy it is.
 	isKnownToBeLight := h.throughput() > 0 && h.startTime() < heavyStartTime
 	if h.laneMode == sideBySide && isKnownToBeLight {
-		return lanesMax
+		return h.JobsMax()
 	}
 	return 1
 }

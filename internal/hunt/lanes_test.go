@@ -22,8 +22,19 @@ func TestRunsShareTheMachineOnlyOnceALightStoreHasBeenMeasured(t *testing.T) {
 	require.Equal(t, 1, heavy.mostAtATime(1))
 }
 
+func TestJobsBoundTheClustersAtATime(t *testing.T) {
+	for _, jobs := range []int{1, 2} {
+		for _, f := range []*fakeHunt{newSideBySideHunt(t, behaves), newSimulatedHunt(t, 20, behaves)} {
+			f.Jobs = jobs
+			f.run(t)
+			require.Equal(t, jobs, f.mostAtATime(1))
+		}
+	}
+}
+
 func TestLocalProcessesOfAnUnknownStoreTakeTurns(t *testing.T) {
 	f := newFakeHunt(t, behaves)
+	f.Jobs = 2
 	f.run(t)
 	require.Equal(t, 1, f.mostAtATime(1))
 }

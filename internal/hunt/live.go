@@ -69,15 +69,17 @@ func (h *liveHunt) playRuns(ctx context.Context) error {
 			return experiment.ErrStop
 		}
 		err = h.finish(ctx, r, ended, err)
+		if err == nil {
+			h.noteBrokenSetup(r)
+		}
 
-		if err == nil && h.phase != found && !h.showsBrokenSetup(r) {
+		if err == nil && !h.isOver() {
 			return nil
 		}
 		stopRuns()
 		return cmp.Or(err, experiment.ErrStop)
 	}
 
-	h.loop.Jobs = lanesMax
 	err := experiment.Play(running, &h.loop, experiment.Series[*run]{
 		Next: next,
 		Play: func(ctx context.Context, r *run) (*experiment.Run, error) { return r.play(ctx, h.loop.Runner) },
@@ -87,6 +89,9 @@ func (h *liveHunt) playRuns(ctx context.Context) error {
 			h.noteSilence()
 		},
 	})
+	if len(h.possibleAttacks()) == 0 {
+		h.stop("no attack is left that is possible here")
+	}
 	return cmp.Or(planErr, err)
 }
 
@@ -104,11 +109,19 @@ func (h *liveHunt) beginNextRun(ctx context.Context) (*run, error) {
 	return h.begin(ctx, attacks, limit)
 }
 
-// showsBrokenSetup reports whether the description or the store is so broken that another run would only show the same
+// noteBrokenSetup stops the hunt if the description or the store is so broken that another run would only show the same
 // as r.
-func (h *liveHunt) showsBrokenSetup(r *run) bool {
-	neverServes := r.standing != onTrial && !h.hasServed()
-	return neverServes || h.bypass != "" || tally.IsMisunderstood(r.result.Checks)
+func (h *liveHunt) noteBrokenSetup(r *run) {
+	if r.hasServed() || tally.IsMisunderstood(r.result.Checks) {
+		h.noteAnswers(r.result.Checks)
+	}
+
+	switch neverServes := r.standing != onTrial && !h.hasServed(); {
+	case h.bypass != "":
+		h.stop("network faults do not work here: " + h.bypass)
+	case neverServes:
+		h.stop("no operation has succeeded, so further runs would show the same")
+	}
 }
 
 // mainPhaseLimit returns for how long the next run may begin scenes. No run gets more than a third of the budget, or

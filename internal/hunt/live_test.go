@@ -217,14 +217,6 @@ func TestAViolationOutranksAnError(t *testing.T) {
 	require.Regexp(t, broken.Error(), o.Warnings)
 }
 
-func TestAMisunderstoodAnswerEndsTheHunt(t *testing.T) {
-	f := newFakeHunt(t, func(r *fakeRun) {
-		r.result.Checks = checker.Verdict{Parts: []checker.Verdict{{Kind: checker.NotUnderstood, Reason: "status 418"}}}
-	})
-	require.Equal(t, checker.Unknown, f.run(t).Status)
-	require.Len(t, f.runs, 1)
-}
-
 func TestAViolationIsShrunkOnlyIfThatFitsTheBudget(t *testing.T) {
 	shrinking := func(budget, sceneTime time.Duration) *Shrinking {
 		f := newFakeHunt(t, func(r *fakeRun) {

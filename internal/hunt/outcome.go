@@ -24,6 +24,9 @@ type Outcome struct {
 	// JournalRuns counts the runs on disks with a journal, to which the hunt changed after a violation that only POSIX
 	// allows.
 	JournalRuns int `json:"journal_runs,omitempty"`
+	// StopReason is a clause that says why the hunt ended before its budget did. It is empty if the reason is a violation
+	// or an error.
+	StopReason string `json:"stop_reason,omitempty"`
 	// Shrinking says whether to shrink Run. It is nil if there is nothing to shrink.
 	Shrinking *Shrinking `json:"-"`
 
@@ -79,6 +82,7 @@ func (h *Hunt) admitExample(o tally.Outcome, r harness.Result) bool {
 func (h *Hunt) conclude() Outcome {
 	o := Outcome{
 		Report: h.tally.Summarize(h.tally.Groups()), Attacks: h.attacks, Tally: &h.tally, JournalRuns: h.journalRuns,
+		StopReason: h.stopReason,
 	}
 	o.Skipped = h.Setup.Skip
 

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -84,7 +85,7 @@ func (h *liveHunt) chooseLoad(t *harness.Test, a *Attack) {
 	switch isPaced := a.isPaced() || h.System.IsRunning(); {
 	case !isPaced:
 	case a.takesLocks():
-		t.Rate, t.Keys = lockRate, lockKeys
+		t.Rate, t.Keys = lockRate, min(lockKeys, max(1, t.Clients/2)) // a lock needs two clients to be contested
 	case !h.hasServed() && !h.System.IsRunning():
 		t.Rate = firstRate
 	default:
@@ -92,6 +93,11 @@ func (h *liveHunt) chooseLoad(t *harness.Test, a *Attack) {
 	}
 	if most := order[a.stage].rateMax; most > 0 {
 		t.Rate = min(t.Rate, most)
+	}
+
+	// The user's bound also takes the place of full speed, which is a rate of 0.
+	if h.RateMax > 0 {
+		t.Rate = min(cmp.Or(t.Rate, h.RateMax), h.RateMax)
 	}
 }
 

@@ -51,9 +51,10 @@ func (h *Hunt) schedule(t harness.Test, attacks []*Attack, snapshotTime time.Dur
 		}
 	}
 
-	// The rate is the hunt's own choice, so a burst may exceed it. A store that was running already may have other users.
+	// A burst may exceed a rate that is the hunt's own choice. A store that was running already may have other users.
+	mayFlood := t.Rate > 0 && h.RateMax == 0 && !h.System.IsRunning()
 	for i := range s {
-		if s[i].Load == nemesis.Burst && t.Rate > 0 && !h.System.IsRunning() {
+		if s[i].Load == nemesis.Burst && mayFlood {
 			s[i].Load = nemesis.Flood
 		}
 	}

@@ -3,7 +3,6 @@ package hunt
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"senkei/harness/record"
 	"senkei/internal/base/textfmt"
 	"senkei/internal/run/experiment"
+	"senkei/internal/run/runsetup"
 	"senkei/internal/run/tally"
 	"senkei/internal/sweep/seedsearch"
 	"senkei/nemesis/scenes"
@@ -26,9 +26,8 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 		return err
 	}
 
-	h.loop.Jobs = runtime.NumCPU()
 	used, err := h.sweep(ctx, w)
-	if err != nil || h.phase != searchingOnJournal {
+	if err != nil || h.isOver() || h.phase != searchingOnJournal {
 		return err
 	}
 
@@ -42,7 +41,10 @@ func (h *Hunt) playSeeds(ctx context.Context) error {
 
 // planSweep returns a sweep over all seeds, from the hunt's own on.
 func (h *Hunt) planSweep(ctx context.Context) (seedsearch.Sweep, error) {
-	w := seedsearch.Sweep{Setup: h.Setup, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
+	w := seedsearch.Sweep{Setup: h.Setup, RateMax: h.RateMax, Command: h.Command, Resizable: h.isResizable(), First: h.Setup.Seed}
+	if w.Setup.Keys != runsetup.DefaultKeys {
+		w.Command = w.Command.Flag("keys", w.Setup.Keys)
+	}
 	w.Last = w.First - 1 // after the largest seed comes 0
 	w.Setup.Profile = scenes.MixedProfile
 	w.Setup.Time, w.Setup.Rate = 0, 0 // each seed draws its own
@@ -74,8 +76,10 @@ func (h *Hunt) sweep(ctx context.Context, w seedsearch.Sweep) (used uint64, _ er
 			return err
 		}
 
+		h.noteAnswers(r.Result.Checks)
+
 		hasChangedDisks := h.disk != w.Setup.Disk
-		if h.phase == found || hasChangedDisks || tally.IsMisunderstood(r.Result.Checks) {
+		if h.isOver() || hasChangedDisks {
 			return experiment.ErrStop
 		}
 		return nil

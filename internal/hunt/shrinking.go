@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"runtime"
 	"time"
 
 	"senkei/checker"
@@ -39,7 +38,7 @@ func (h *Hunt) planShrinking(o Outcome) *Shrinking {
 	left := h.TimeLeft()
 	needed, limit := shrink.LiveTime(o.runTime, faults), min(left, liveShrinkTimeMax)
 	if h.IsGoSim() {
-		needed, limit = shrink.SimulatedTime(o.runTime, faults, runtime.NumCPU()), left
+		needed, limit = shrink.SimulatedTime(o.runTime, faults, h.JobsMax()), left
 	}
 	needed += shrinkSetupTime
 

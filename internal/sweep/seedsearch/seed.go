@@ -305,6 +305,10 @@ func (s *sweeper) runAtBearableRate(ctx context.Context, seed *SeedRun, setup ru
 
 // runSetup plans the faults of a seed, and carries out its run.
 func (s *sweeper) runSetup(ctx context.Context, setup runsetup.Options) (*experiment.Run, error) {
+	if s.RateMax > 0 {
+		setup.Rate = min(setup.Rate, s.RateMax)
+	}
+
 	command := s.Command
 	if n := runsetup.DecidableOpsPerKey(setup.Workload, setup.OpsPerKey); n != setup.OpsPerKey {
 		setup.OpsPerKey = n

@@ -24,6 +24,8 @@ import (
 type Sweep struct {
 	// Setup holds the settings of "senkei run" that all runs share. If its Rate or Time is 0, each seed draws one.
 	Setup runsetup.Options
+	// RateMax, unless it is 0, bounds the rate of each seed.
+	RateMax float64
 	// Resizable gives some seeds a cluster of a single node, where no peer can hide an early acknowledgement.
 	Resizable bool
 	// OtherWorkloads share some of the seeds; see drawWorkload.

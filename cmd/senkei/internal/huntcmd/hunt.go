@@ -5,6 +5,7 @@ package huntcmd
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,7 @@ import (
 	"senkei/internal/run/runcommand"
 	"senkei/internal/run/runsetup"
 	"senkei/internal/run/runtimes"
+	"senkei/internal/run/usage"
 )
 
 // huntFlags are the flags of "senkei hunt".
@@ -27,6 +29,8 @@ type huntFlags struct {
 	store     string
 	json      bool
 	keepGoing bool
+	rate      float64
+	jobs      int
 	limits    cli.CheckLimits
 }
 
@@ -51,6 +55,10 @@ func Hunt() *cobra.Command {
 	flags.StringVar(&f.Bug, "bug", "", "run the reference store with the built-in bug `NAME`; the hunt gets no hint of it")
 	flags.Uint64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a random one, which is printed)")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "use the whole budget, and list each symptom")
+	flags.Float64Var(&f.rate, "rate", 0, "start at most so many operations per second in each run; 0 leaves it to the attack")
+	flags.IntVar(&f.Clients, "clients", runsetup.DefaultClients, "how many clients run at the same time")
+	flags.IntVar(&f.jobs, "jobs", 0,
+		"at most so many runs at a time, each on its own cluster (default: 3, or one for each CPU in a simulation)")
 	runcommand.AddSkipFlag(flags, &f.Options)
 	runcommand.AddDiskFlag(flags, &f.Disk)
 	flags.StringVar(&f.store, "results", checkout.ResultsDir(), cli.ResultsUsage)
@@ -59,8 +67,24 @@ func Hunt() *cobra.Command {
 	return cmd
 }
 
+// checkLoad checks the flags that bound the load. Package hunt cannot, because it takes a 0 for the default.
+func (f *huntFlags) checkLoad(cmd *cobra.Command) error {
+	err := usage.CheckRange("--clients", f.Clients, 1, 1000)
+	if f.rate != 0 {
+		err = cmp.Or(err, usage.CheckRange("--rate", f.rate, 1, 100_000))
+	}
+	if cmd.Flags().Changed("jobs") {
+		err = cmp.Or(err, usage.CheckRange("--jobs", f.jobs, 1, max(256, runtime.NumCPU())))
+	}
+	return err
+}
+
 // newHunt returns the hunt that the flags describe.
 func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
+	if err := f.checkLoad(cmd); err != nil {
+		return nil, err
+	}
+
 	f.Version = cli.Version
 	if !cmd.Flags().Changed("seed") {
 		var err error
@@ -71,12 +95,13 @@ func (f *huntFlags) newHunt(cmd *cobra.Command) (*hunt.Hunt, error) {
 
 	h, err := hunt.New(cmd.Context(), hunt.Settings{
 		Setup: f.Options, NodesGiven: cmd.Flags().Changed("nodes"), KeepGoing: f.keepGoing, Known: cli.KnownFailures(cmd),
-		ResultsDir: f.store,
+		RateMax: f.rate, Jobs: f.jobs, ResultsDir: f.store,
 	})
 	if err := cmp.Or(err, f.limits.Validate()); err != nil {
 		return nil, err
 	}
 	h.Command = cli.StoreCommandLine(cmd, "run") // only now are the flags free of credentials
+	h.Command = h.Command.Args(cli.GivenFlags(cmd, "--clients")...)
 
 	// Only a run on real nodes is judged for long enough to show the progress of its checks.
 	f.limits.IsSearch = true

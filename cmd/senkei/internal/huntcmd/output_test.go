@@ -1,6 +1,7 @@
 package huntcmd
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -38,5 +39,26 @@ func TestSummaryOfAHuntNamesAllThatItLeftOut(t *testing.T) {
 			require.Contains(t, summary, want)
 		}
 		require.NotContains(t, summary, "--verbose")
+	}
+}
+
+func TestAHuntWithAViolationStillSaysWhyItStopped(t *testing.T) {
+	var runs tally.Tally
+	runs.AddRun(tally.Run{Outcome: tally.Violated})
+	o := hunt.Outcome{Report: runs.Summarize(runs.Groups()), Tally: &runs}
+	require.NotContains(t, huntText(o, true, time.Minute).String(), "Stopped early")
+
+	o.StopReason = "no operation has succeeded"
+	var out strings.Builder
+	huntText(o, true, time.Minute).Print(&out, false)
+	require.Contains(t, out.String(), "Stopped early: no operation has succeeded.")
+}
+
+func TestAnImpossibleLoadIsRefused(t *testing.T) {
+	for _, flag := range []string{"--rate=-1", "--rate=NaN", "--rate=Inf", "--jobs=0", "--clients=0"} {
+		cmd := Hunt()
+		require.NoError(t, cmd.ParseFlags([]string{flag}))
+		name, _, _ := strings.Cut(flag, "=")
+		require.ErrorContains(t, cmd.RunE(cmd, nil), name)
 	}
 }

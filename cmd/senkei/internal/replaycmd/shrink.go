@@ -100,6 +100,7 @@ func (f *replayFlags) shrinkCommandLine(dir harness.Dir) cmdline.Command {
 // left. The violation stands whether or not a smaller run is found, so errors are only printed.
 func ShrinkFound(cmd *cobra.Command, out io.Writer, h hunt.Settings, limits cli.CheckLimits, o hunt.Outcome) {
 	f := replayFlags{Flags: simcmd.Flags{ResultsDir: h.ResultsDir, Limits: limits}, within: o.Shrinking.Budget, out: out}
+	f.Jobs = h.Jobs
 	f.setKnown(cmd)
 	if o.Shrinking.Budget == 0 {
 		terminal.PrintLine(terminal.AsCode(out), "To shrink it, which may take %v: %s", o.Shrinking.Estimate, f.shrinkCommandLine(o.Run))
