@@ -26,7 +26,7 @@ func commandGroups() []commandGroup {
 	return []commandGroup{
 		{"Main commands", []*cobra.Command{
 			demoCommand(), cli.WithJUnit(runCommand()), cli.WithJUnit(huntcmd.Hunt()), cli.WithJUnit(simcmd.Sim()), replaycmd.Why(),
-			replaycmd.Replay(), viewCommand(), cli.WithJUnit(checkCommand()), systemCommand(),
+			cli.WithJUnit(replaycmd.Replay()), viewCommand(), cli.WithJUnit(checkCommand()), systemCommand(),
 		}},
 		{"Work with runs and histories", []*cobra.Command{
 			replaycmd.Shrink(), campaigncmd.Serve(), healCommand(), verifyCommand(), convertCommand(),

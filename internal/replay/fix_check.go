@@ -20,8 +20,8 @@ import (
 // knows the build that failed:
 //
 //	recording              each try plays                     the baseline is in  the failing build is known by
-//	a run on real nodes    its operations and faults          replays.json        a fingerprint of its files
-//	the same, for --save   its faults, with new operations    scenario.yaml       a fingerprint of its files
+//	a run on real nodes    its faults, with new operations    scenario.yaml       a fingerprint of its files
+//	the same, verbatim     its operations and faults          replays.json        a fingerprint of its files
 //	a simulated run        a scenario that fails often        scenario.yaml       repeating the recorded seed
 //	a plan                 the plan, with new latencies       replays.json        repeating the recorded seed
 //	the file of a scenario that scenario                      that file           (it is taken for another build)
@@ -44,9 +44,22 @@ func TrialTime(r *recording.Recording) time.Duration {
 type FixCheckOptions struct {
 	// Budget is how long the fix check may take, with its preparation. 0 is no limit.
 	Budget time.Duration
-	// NeedsScenario gives a run on real nodes new operations for each seed, because such a scenario fits in a small file.
-	NeedsScenario bool
+	// Operations applies only to a run on real nodes.
+	Operations Operations
 }
+
+// Operations says which operations the tries of a run on real nodes get. The two kinds fail at different rates, so each has
+// its own baseline.
+type Operations uint8
+
+const (
+	// AnyOperations means NewOperations, unless only RecordedOperations have a baseline to compare this build with.
+	AnyOperations Operations = iota
+	// NewOperations are drawn from each try's seed. Only such a scenario fits in a small file.
+	NewOperations
+	// RecordedOperations are those of the run.
+	RecordedOperations
+)
 
 // CheckFix returns the fix check that plays the recorded failure many times. For a simulated run or a plan, it first repeats
 // the recorded seed.
@@ -59,11 +72,20 @@ func (s *Session) CheckFix(ctx context.Context, o FixCheckOptions) (*proof.FixCh
 	t := &proof.FixCheck{Loop: s.Loop, Target: s.Recording.Target(), Bug: s.bug}
 	t.Caveats = s.versionCaveats(s.Recording.Test.Version)
 
-	switch r := s.Recording; {
-	case r.Kind == recording.Planned:
+	r := s.Recording
+	if r.Kind == recording.Planned {
 		return t, s.preparePlan(ctx, t)
-	case r.Kind == recording.Live && r.Scenario == nil && !o.NeedsScenario:
-		return t, s.prepareVerbatim(ctx, t)
+	}
+	if r.Kind == recording.Live {
+		t.Build = s.identifyBuild(ctx)
+	}
+	if r.Kind == recording.Live && r.Scenario == nil {
+		switch isVerbatim, err := s.repeatsOperations(t, o.Operations); {
+		case err != nil:
+			return nil, err
+		case isVerbatim:
+			return t, s.prepareVerbatim(t)
+		}
 	}
 
 	// Choosing a scenario gets a quarter of the time.
@@ -77,17 +99,38 @@ func (s *Session) CheckFix(ctx context.Context, o FixCheckOptions) (*proof.FixCh
 	return t, nil
 }
 
+// repeatsOperations reports whether t is to repeat the recorded operations of a run on real nodes.
+func (s *Session) repeatsOperations(t *proof.FixCheck, wanted Operations) (bool, error) {
+	if wanted != AnyOperations {
+		return wanted == RecordedOperations, nil
+	}
+
+	kept, err := s.Recording.KeptScenario()
+	if err != nil || kept != nil && kept.Before.Found > 0 || !s.hasCountsFor(t.Target) {
+		return false, err
+	}
+
+	// While the failing build is still here, measure the scenario, whose rate can be saved too. After that, the counts of
+	// plain replays are the only way to a proof.
+	counts, err := s.Recording.Dir.ReadReplays()
+	isFailingBuild := t.Build != "" && t.Build == counts.Build
+	return counts.Found > 0 && !isFailingBuild, err
+}
+
+// hasCountsFor reports whether the run's replays.json applies. It counts the run's first failure, on its own runtime.
+func (s *Session) hasCountsFor(target experiment.Target) bool {
+	isFirstFailure := !target.IsZero() && target.Signature() == s.Recorded.Result.Signature
+	return isFirstFailure && !s.Recording.ChangesRuntime()
+}
+
 // prepareVerbatim makes t repeat the operations and the faults of a run on real nodes.
-func (s *Session) prepareVerbatim(ctx context.Context, t *proof.FixCheck) error {
+func (s *Session) prepareVerbatim(t *proof.FixCheck) error {
 	t.Spec = s.Recorded.Spec
 	s.options.Progress(fmt.Sprintf("Repeating on %s: %v", t.Spec.Test.Runtime, t.Spec.Recorded()))
 
-	// The stored counts are those of the run's first failure, on its own runtime.
-	isFirstFailure := !t.Target.IsZero() && t.Target.Signature() == s.Recorded.Result.Signature
-	if !isFirstFailure || s.Recording.ChangesRuntime() {
+	if !s.hasCountsFor(t.Target) {
 		return nil
 	}
-	t.Build = s.identifyBuild(ctx)
 	return s.useCountsOfRun(t)
 }
 
@@ -168,7 +211,6 @@ func (s *Session) prepareScenario(ctx context.Context, t *proof.FixCheck, within
 	}
 
 	if r.Kind == recording.Live {
-		t.Build = s.identifyBuild(ctx)
 		if !isUsable {
 			t.Spec = withNewOperations(s.Recorded.Spec, time.Duration(r.Test.StartUp))
 		}
@@ -201,9 +243,6 @@ func measureCommand(r *recording.Recording) string {
 	command := cmdline.Senkei("replay", r.Name())
 	if r.Scenario != nil {
 		return command.Flag("save", r.Name()).String()
-	}
-	if r.Kind == recording.Live {
-		return command.Flag("save", "scenario.yaml").String()
 	}
 	return command.Flag("seeds", true).String()
 }

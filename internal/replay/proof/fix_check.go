@@ -103,6 +103,7 @@ func (t FixCheck) Run(ctx context.Context, limits Limits, progress func(*Result)
 	r := &Result{
 		Before: t.Before, Repeat: t.Repeat, Samples: t.Samples, IsMeasurement: t.IsFailingBuild || t.Before.Found == 0,
 		failure: t.Target.Line, isFailingBuild: t.IsFailingBuild, faults: t.Spec.Faults, Bug: t.Bug, MeasureCommand: t.MeasureCommand,
+		IsVerbatim: t.Spec.Test.Verbatim,
 	}
 
 	// More tries of the baseline's build extend the baseline, so they take seeds that it has not had.

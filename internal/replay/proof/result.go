@@ -26,6 +26,7 @@ type Result struct {
 	Before         record.Replays `json:"before"`
 	Now            record.Replays `json:"now"`
 	Warnings       []string       `json:"warnings,omitempty"`
+	IsVerbatim     bool           `json:"-"` // the tries have repeated recorded operations
 	Bug            string         `json:"-"` // see [FixCheck.Bug]
 	MeasureCommand string         `json:"-"` // set if the fix check began with a [FixCheck.Outdated] baseline
 
@@ -129,6 +130,8 @@ func (r *Result) doubt() string {
 		return "This is the build that failed."
 	case r.Bug != "":
 		return fmt.Sprintf("The bug %s is still built in, so the scenario has only missed it.", r.Bug)
+	case r.IsMeasurement && r.IsVerbatim:
+		return "The rate of the failing build is not known for the recorded operations."
 	case r.IsMeasurement:
 		return "The rate of the failing build is not known."
 	case r.Now.Tries < r.PassesNeeded():

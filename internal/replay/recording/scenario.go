@@ -42,6 +42,8 @@ type Scenario struct {
 	Known   []string       // the signatures of other failures, which do not stand in the way of a fix
 	// RulesVersion is the [record.RulesVersion] under which Before was measured.
 	RulesVersion int
+	// ChangedVars names the variables to which the user has given other values than Before was measured with. It is not stored.
+	ChangedVars []string
 	experiment.Spec
 }
 
@@ -301,9 +303,14 @@ func openScenario(path string) (*Recording, error) {
 }
 
 // KeptScenario returns the scenario that is kept for [Recording.Target], or nil. It applies to the store of r.Setup.
+//
+// It is an error if the scenario's rate was measured with a --set that the user has since left out. The failure may be much
+// rarer without it, and its absence would then pass for a fix.
 func (r *Recording) KeptScenario() (*Scenario, error) {
-	s := r.Scenario
-	if s == nil && checkout.IsFile(r.path(scenarioName)) {
+	var s *Scenario
+	if r.Scenario != nil {
+		s = new(*r.Scenario)
+	} else if checkout.IsFile(r.path(scenarioName)) {
 		var err error
 		if s, err = readScenario(r.path(scenarioName)); err != nil {
 			return nil, err
@@ -312,6 +319,21 @@ func (r *Recording) KeptScenario() (*Scenario, error) {
 	if s == nil || s.Failure != r.Target().Line {
 		return nil, nil
 	}
+
+	for _, pair := range overridden(s.Test.Set, r.given.Set) {
+		name, _, _ := strings.Cut(pair, "=")
+		isDropped := !slices.Contains(r.Setup.Set, pair) && !slices.Contains(r.Test.Set, pair)
+		if isDropped && s.Before.Found > 0 {
+			return nil, usage.Errorf("the run's rate was measured with --set %s; pass --set %s=VALUE again, "+
+				"or remove %s to measure without it", pair, name, r.path(scenarioName))
+		}
+	}
+	for _, pair := range r.given.Set {
+		if name, _, _ := strings.Cut(pair, "="); !slices.Contains(s.Test.Set, pair) {
+			s.ChangedVars = append(s.ChangedVars, name)
+		}
+	}
+
 	r.applyStore(&s.Test)
 	s.FollowsLeader = r.Kind == Live
 	return s, nil
@@ -361,6 +383,7 @@ func (r *Recording) KeepScenario(spec experiment.Spec, before record.Replays, ve
 	}
 	if r.Scenario != nil {
 		r.Scenario.Before, r.Scenario.Version, r.Scenario.RulesVersion = before, version, record.RulesVersion
+		r.Scenario.Test.Set = spec.Test.Set
 		return nil
 	}
 

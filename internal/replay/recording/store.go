@@ -245,13 +245,10 @@ func (r *Recording) ResolveSystem(ctx context.Context, report func(line string))
 
 // resolveSystem finds the store, and sets r.Setup.Runtime to a runtime that is ready to start it.
 func (r *Recording) resolveSystem(ctx context.Context) (systems.System, error) {
-	sys, err := r.Setup.ResolveSystem(ctx)
+	sys, err := r.findSystem(ctx)
 	if err != nil {
-		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
+		return sys, err
 	}
-
-	// The given variables are the last ones, and now have references in place of their credentials.
-	copy(r.given.Set, r.Setup.Set[len(r.Setup.Set)-len(r.given.Set):])
 
 	rt, _, err := runtimes.Choose(ctx, sys, r.Setup.Runtime)
 	if err != nil {
@@ -260,6 +257,28 @@ func (r *Recording) resolveSystem(ctx context.Context) (systems.System, error) {
 
 	r.Setup.Runtime = rt.Name
 	return sys, cmp.Or(rt.CheckSupports(sys), rt.CheckReady(ctx, sys))
+}
+
+// findSystem finds the store, and replaces the credentials among its variables by references.
+func (r *Recording) findSystem(ctx context.Context) (systems.System, error) {
+	sys, err := r.Setup.ResolveSystem(ctx)
+	if err != nil {
+		return sys, fmt.Errorf("%w\nTo repeat the run on another description, pass --system FILE", err)
+	}
+
+	// The given variables are the last ones.
+	copy(r.given.Set, r.Setup.Set[len(r.Setup.Set)-len(r.given.Set):])
+	return sys, nil
+}
+
+// MaskCredentials replaces the credentials among the given variables by references, so that r.Setup may be stored. Unlike
+// [Recording.ResolveSystem], which does so too, it needs no runtime.
+func (r *Recording) MaskCredentials(ctx context.Context) error {
+	if len(r.given.Set) == 0 {
+		return nil
+	}
+	_, err := r.findSystem(ctx)
+	return err
 }
 
 // timeToRecover returns Test.Recover for a replay of the recorded test on sys. The present description takes

@@ -68,6 +68,7 @@ var Introductions = map[string]introduction{
 			{"senkei replay store/latest", "the last run, on your current code"},
 			{"senkei replay store/latest --debug n2 --at 6.3s", "a simulated Go store under Delve"},
 			{"senkei replay store/latest --seeds", "before a fix, and after it"},
+			{"senkei replay scenarios --junit replay.xml", "every scenario that --save put there"},
 		},
 		flags: "seeds save set debug at stacks-at tries system",
 		Page:  "diagnose",

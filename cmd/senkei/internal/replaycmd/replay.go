@@ -13,6 +13,7 @@ import (
 	"senkei/cmd/senkei/internal/cli"
 	"senkei/cmd/senkei/internal/simcmd"
 	"senkei/cmd/senkei/internal/terminal"
+	"senkei/cmd/senkei/internal/verdicttext"
 	"senkei/harness/record"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/replay"
@@ -23,7 +24,7 @@ import (
 )
 
 // This file implements "senkei replay". Package replay does the work. What a replay prints depends on the kind of the
-// run: see replay_live.go, replay_simulated.go and replay_plan.go.
+// run: see replay_live.go, replay_simulated.go and replay_plan.go. replay_suite.go replays many saved scenarios.
 
 // replayFlags are the flags of the commands that replay or shrink a run.
 type replayFlags struct {
@@ -43,13 +44,14 @@ type replayFlags struct {
 	out      io.Writer     // for all output but JSON
 
 	knownArgs []string // --known, as the user gave it
+	operands  []string // for another senkei, if it is to do only a part of the command
 }
 
 // Replay returns the command "senkei replay".
 func Replay() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
-		Use:   "replay RUN|FILE|SEED|BUG",
+		Use:   "replay RUN|FILE...|FOLDER|SEED|BUG",
 		Short: "Repeat a recorded run of any kind",
 		Long: `Repeat a run on the store in the current checkout, or on the one that --system names.
 
@@ -58,16 +60,20 @@ comes back. A simulated run repeats byte for byte if the sources are unchanged. 
 from a failure.json, a seed or a built-in bug, also has a diagram of the messages.
 
 One pass proves no fix. Run --seeds before the fix, to measure how often the failure's scenario
-fails, and again after it.`,
+fails, and again after it. --save keeps that scenario and its rate in a file. Name several such
+files, or their folder, to run them all as regression tests.`,
 		Args: func(_ *cobra.Command, args []string) error {
-			_, _, err := replayOperand(args, f.seeds)
+			_, _, err := replayOperands(args, f.seeds)
 			return err
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			run, seeds, _ := replayOperand(args, f.seeds) // Args has checked them
-			parsed := f                                   // the flags stay as they were typed, for cli.RerunWithBug
+			operands, seeds, _ := replayOperands(args, f.seeds) // Args has checked them
+			parsed := f                                         // the flags stay as they were typed, for cli.RerunWithBug
 			parsed.seeds = seeds
-			return parsed.replay(cmd, run)
+			if recording.IsSuite(operands) {
+				return parsed.replaySuite(cmd, operands)
+			}
+			return parsed.replay(cmd, operands[0])
 		},
 	}
 	f.addFlags(cmd)
@@ -79,7 +85,7 @@ fails, and again after it.`,
 	flags.DurationVar(&f.at, "at", 0, "the time of the run at which --debug stops")
 	flags.StringVar(&f.seeds, "seeds", "", "test a fix on fresh seeds: as many as it takes, or `N`, such as 40 or 1-100")
 	flags.Lookup("seeds").NoOptDefVal = autoSeeds
-	flags.DurationVar(&f.within, "budget", 0, "how long --seeds may take (default without N: 10m, or 30m on real nodes)")
+	flags.DurationVar(&f.within, "budget", 0, "how long --seeds, or each scenario, may take (default without N: 10m, or 30m on real nodes)")
 	flags.IntVar(&f.Jobs, "jobs", runtime.NumCPU(), "how many seeds of a Go store run at once")
 	flags.Var(&cli.KnownFlag{}, "known", "with --seeds, set aside the other failures whose signatures this `FILE` lists")
 	flags.StringVar(&f.given.Disk, "disk", "", "repeat the run on this `MODEL` of disks: posix or journal (default: as recorded)")
@@ -196,13 +202,22 @@ func (f *replayFlags) withSession(
 		Jobs:        cmp.Or(f.Jobs, runtime.NumCPU()),
 	})
 	if errors.Is(err, runcommand.ErrBugNotBuilt) {
-		return cli.RerunWithBug(cmd, run.Test.Bug, cmd.Flags().Args()...)
+		if f.operands == nil {
+			return cli.RerunWithBug(cmd, run.Test.Bug, cmd.Flags().Args()...)
+		}
+		return cli.RerunWithBug(cmd, run.Test.Bug, f.operands...)
 	}
 	if err != nil {
 		return err
 	}
 	defer session.Close()
 	return use(cmd, session)
+}
+
+// printResult prints the verdict on the single run that has repeated a recording, and returns its exit code as an error.
+func (f *replayFlags) printResult(cmd *cobra.Command, result runcommand.Checked) error {
+	cli.RecordJUnit(cmd.Context(), verdicttext.JUnitCase(result, "senkei", "replay"))
+	return cli.PrintResult(cmd, result, f.json)
 }
 
 func (f *replayFlags) chooseOutput(cmd *cobra.Command) {

@@ -18,7 +18,7 @@ import (
 
 // replayLive repeats a run --tries times. Unlike --seeds, it exits with 0 even if the passes confirm no fix.
 func (f *replayFlags) replayLive(cmd *cobra.Command, s *replay.Session) error {
-	trial, err := s.CheckFix(cmd.Context(), replay.FixCheckOptions{})
+	trial, err := s.CheckFix(cmd.Context(), replay.FixCheckOptions{Operations: replay.RecordedOperations})
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func (f *replayFlags) replayLive(cmd *cobra.Command, s *replay.Session) error {
 		v.Warn("This proves no fix. %s", fix.Reason)
 		v.AddCode(verdicttext.RankLink, "Test a fix", seedsCommand(cmd, s.Recording.Name()).String())
 	}
-	return cmp.Or(f.printTrial(cmd, v, result), cli.ExitWith(v.Status.ExitCode()))
+	return cmp.Or(f.printTrial(cmd, s.Recording, v, result), cli.ExitWith(v.Status.ExitCode()))
 }
 
 // triesText returns the verdict on the tries of a replay.

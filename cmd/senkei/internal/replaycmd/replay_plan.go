@@ -165,7 +165,7 @@ func (f *replayFlags) replayPlan(cmd *cobra.Command, given simulation.Failure, w
 	if hasMissed && !hasMissedBug && !hasOtherRules {
 		result.Notes = append(result.Notes, provesNothing(cmd, f.planRun))
 	}
-	return cli.PrintResult(cmd, result, f.json)
+	return f.printResult(cmd, result)
 }
 
 // withPlanSession is withSession for a failed plan.

@@ -20,6 +20,7 @@ import (
 	"senkei/harness"
 	"senkei/harness/record/rundir"
 	"senkei/harness/record/signature"
+	"senkei/harness/report/junit"
 	"senkei/internal/base/cmdline"
 	"senkei/internal/base/output"
 	"senkei/internal/base/textfmt"
@@ -36,21 +37,28 @@ import (
 // autoSeeds is the value of a bare --seeds.
 const autoSeeds = "auto"
 
-// replayOperand returns the run among the arguments, and the value of --seeds. That value is optional, so pflag takes
-// the 40 of "--seeds 40" for an argument.
-func replayOperand(args []string, seeds string) (run, value string, _ error) {
-	if len(args) != 2 || seeds != autoSeeds {
-		if err := cobra.ExactArgs(1)(nil, args); err != nil {
-			return "", "", usage.Wrap(err)
+// replayOperands returns the runs or scenarios among the arguments, and the value of --seeds. That value is optional, so
+// pflag takes the 40 of "--seeds 40" for an argument.
+func replayOperands(args []string, seeds string) (operands []string, value string, _ error) {
+	if len(args) == 0 {
+		return nil, "", usage.Wrap(cobra.ExactArgs(1)(nil, args))
+	}
+	if len(args) == 1 || seeds != autoSeeds {
+		return args, seeds, nil
+	}
+
+	for i, arg := range slices.Backward(args) {
+		if _, _, isSeeds := cmdline.ParseSeeds(arg); isSeeds {
+			return slices.Concat(args[:i], args[i+1:]), arg, nil
 		}
-		return args[0], seeds, nil
 	}
-	_, _, firstIsSeeds := cmdline.ParseSeeds(args[0])
-	_, _, lastIsSeeds := cmdline.ParseSeeds(args[1])
-	if firstIsSeeds && !lastIsSeeds {
-		return args[1], args[0], nil
+
+	// A last word that names no file is probably a mistyped value, which parseTrialSeeds explains.
+	last := args[len(args)-1]
+	if _, err := os.Stat(last); err != nil && !recording.IsScenarioName(last) {
+		return args[:len(args)-1], last, nil
 	}
-	return args[0], args[1], nil
+	return args, seeds, nil
 }
 
 // parseTrialSeeds parses the value of --seeds.
@@ -70,61 +78,36 @@ func parseTrialSeeds(text string) (proof.Limits, error) {
 		"at most %s seeds, all below 2^40", text, textfmt.Number(proof.TriesMax))
 }
 
-// replaySeeds runs the fix check of a run or a scenario, and saves the scenario if asked to.
-func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) error {
+// trialLimits returns the tries that --seeds or --tries asks for.
+func (f *replayFlags) trialLimits(cmd *cobra.Command) (proof.Limits, error) {
 	if cmd.Flags().Changed("tries") && cmp.Or(f.seeds, autoSeeds) == autoSeeds {
 		f.seeds = strconv.Itoa(f.tries)
 	}
-	limits, err := parseTrialSeeds(f.seeds)
-	if err := cmp.Or(err, f.checkSave(run)); err != nil {
+	return parseTrialSeeds(f.seeds)
+}
+
+// replaySeeds runs the fix check of a run or a scenario, and saves the scenario if asked to.
+func (f *replayFlags) replaySeeds(cmd *cobra.Command, run *recording.Recording) error {
+	limits, err := f.trialLimits(cmd)
+	if err := cmp.Or(err, f.checkSave(run), prepareTarget(cmd, run)); err != nil {
 		return err
 	}
-	run.Known = append(run.Known, cli.KnownFailures(cmd)...)
-	switch {
-	case run.ChangesRuntime():
-		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
-	case run.Kind != recording.Planned && run.Target().IsZero():
-		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
-	}
+
+	// A rate that has been measured already serves the file too.
 	if f.save != "" && f.seeds == "" {
 		if saved, err := f.saveScenario(cmd, run); saved || err != nil {
 			return err
 		}
 	}
-	if latest, err := filepath.EvalSymlinks(filepath.Join(f.ResultsDir, "latest")); err == nil {
-		defer f.MarkLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
-	}
 
-	// A given number of seeds takes as long as it takes.
-	o := replay.FixCheckOptions{Budget: f.within, NeedsScenario: f.save != ""}
-	if limits == (proof.Limits{}) {
-		o.Budget = cmp.Or(f.within, replay.TrialTime(run))
+	result, err := f.checkFix(cmd, run, limits)
+	if result == nil {
+		return err
 	}
-	return f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
-		trial, err := s.CheckFix(cmd.Context(), o)
-		if err != nil {
-			return err
-		}
-		return f.prove(cmd, s, trial, limits)
-	})
-}
-
-func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.FixCheck, limits proof.Limits) error {
-	run := s.Recording
-	result, err := f.runFixCheck(cmd, run, trial, limits)
-	if err != nil {
+	if err := f.printTrial(cmd, run, f.proofText(cmd, run, result), result); err != nil {
 		return err
 	}
 
-	conclusion := result.Verdict()
-	if conclusion.Status == checker.Valid && s.OtherMachine != "" {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
-			"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
-	}
-
-	if err := f.printTrial(cmd, f.proofText(cmd, run, result), result); err != nil {
-		return err
-	}
 	if f.save != "" {
 		saved, err := f.saveScenario(cmd, run)
 		if err != nil || saved && f.seeds == "" {
@@ -134,7 +117,57 @@ func (f *replayFlags) prove(cmd *cobra.Command, s *replay.Session, trial *proof.
 			terminal.PrintLine(f.out, "%s was not written, because its scenario has not failed yet.", f.save)
 		}
 	}
-	return cli.ExitWith(conclusion.Status.ExitCode())
+	return cli.ExitWith(result.Verdict().Status.ExitCode())
+}
+
+// prepareTarget adds the user's known failures to run. It returns an error if run then has no failure whose fix can be tested.
+func prepareTarget(cmd *cobra.Command, run *recording.Recording) error {
+	run.Known = append(run.Known, cli.KnownFailures(cmd)...)
+	switch {
+	case run.ChangesRuntime():
+		return usage.Errorf("rates on different runtimes cannot be compared; omit --runtime")
+	case run.Kind != recording.Planned && run.Target().IsZero():
+		return usage.Errorf("%s shows no failure; name the run that failed", run.Dir)
+	}
+	return nil
+}
+
+// checkFix builds the store of run, and runs its fix check. The result is nil after an error, and if another senkei has
+// done the work; the error then holds the exit code of that process.
+func (f *replayFlags) checkFix(cmd *cobra.Command, run *recording.Recording, limits proof.Limits) (*proof.Result, error) {
+	if latest, err := filepath.EvalSymlinks(filepath.Join(f.ResultsDir, "latest")); err == nil {
+		defer f.MarkLatest(cmd, harness.Dir(latest)) // so that the same command works before and after the fix
+	}
+
+	// A given number of seeds takes as long as it takes.
+	o := replay.FixCheckOptions{Budget: f.within}
+	if limits == (proof.Limits{}) {
+		o.Budget = cmp.Or(f.within, replay.TrialTime(run))
+	}
+	if f.save != "" {
+		o.Operations = replay.NewOperations
+	}
+
+	var result *proof.Result
+	err := f.withSession(cmd, run, func(cmd *cobra.Command, s *replay.Session) error {
+		trial, err := s.CheckFix(cmd.Context(), o)
+		if err != nil {
+			return err
+		}
+		if result, err = f.runFixCheck(cmd, run, trial, limits); err != nil {
+			return err
+		}
+
+		if result.Verdict().Status == checker.Valid && s.OtherMachine != "" {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("The failure may depend on the machine: %s. "+
+				"So these passes prove a fix only if the failures before were counted on one like this.", s.OtherMachine))
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return result, nil
 }
 
 // runFixCheck runs a fix check, and shows its progress. Tries on real nodes are slow and all kept, so each gets a line.
@@ -183,6 +216,13 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 		v.Add(verdicttext.RankList, "A change can also move a bug out of one scenario's reach, so hunt again.")
 	}
 
+	keep := replayOnSameStore(cmd, run.Name()).Flag("save", cmp.Or(f.save, "scenario.yaml"))
+	if r.IsVerbatim {
+		v.Add(verdicttext.RankList, "Only the recorded operations have a rate, and a scenario's file cannot hold them. "+
+			"To keep a test, run this on a build without the fix:")
+		v.AddCode(verdicttext.RankLink, "Keep it", keep.String())
+	}
+
 	again := seedsCommand(cmd, run.Name())
 	hasCameBack := example != nil && example.CameBack
 	mayBeFailingBuild := r.Repeat == nil || r.Repeat.CameBack
@@ -211,14 +251,30 @@ func (f *replayFlags) proofText(cmd *cobra.Command, run *recording.Recording, r 
 	case r.Bug != "":
 		v.AddCode(verdicttext.RankLink, "See the bug", cmdline.Senkei("replay", r.Bug).String())
 	case r.IsMeasurement:
-		v.Add(verdicttext.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
-		v.AddCode(verdicttext.RankLink, "Measure", cmdline.Senkei("replay", run.Name()).Flag("seeds", true).String())
+		f.addMeasureAdvice(v, run)
 	case conclusion.Status == checker.Unknown:
 		v.AddCode(verdicttext.RankLink, "Confirm", again.Args(strconv.Itoa(r.TriesAdvised())).String())
-	case run.Kind == recording.Simulated && run.Scenario == nil && f.save == "":
-		v.AddCode(verdicttext.RankLink, "Keep it", replayOnSameStore(cmd, run.Name()).Flag("save", "scenario.yaml").String())
+	case run.Kind != recording.Planned && run.Scenario == nil && f.save == "" && !r.IsVerbatim:
+		v.AddCode(verdicttext.RankLink, "Keep it", keep.String())
 	}
 	return v
+}
+
+// addMeasureAdvice says how to get a rate, after tries that all passed. Its commands lack the flags that chose the
+// store, because those may name the fix.
+func (f *replayFlags) addMeasureAdvice(v *verdicttext.Text, run *recording.Recording) {
+	plain := cmdline.Senkei("replay", run.Name())
+	measure := plain.Flag("seeds", true)
+	if f.save != "" {
+		measure = plain.Flag("save", f.save)
+	}
+	v.Add(verdicttext.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
+	v.AddCode(verdicttext.RankLink, "Measure", measure.String())
+
+	if run.Kind == recording.Live && run.Scenario == nil && f.save == "" {
+		v.Add(verdicttext.RankEssential, "If no seed fails there, the failure may need the recorded operations. This measures those:")
+		v.AddCode(verdicttext.RankLink, "Repeat", plain.String())
+	}
 }
 
 // addBaseline gives the rate that a measurement has stored, and the terms of a confirmation.
@@ -267,19 +323,44 @@ func addTrialNotes(v *verdicttext.Text, r *proof.Result) {
 	}
 }
 
-func (f *replayFlags) printTrial(cmd *cobra.Command, v *verdicttext.Text, r *proof.Result) error {
+// printTrial reports the verdict v on the tries of run, in each form that the user has asked for.
+func (f *replayFlags) printTrial(cmd *cobra.Command, run *recording.Recording, v *verdicttext.Text, r *proof.Result) error {
 	v.Print(f.out, cli.IsVerbose(cmd))
+
+	class, name := "senkei", "replay" // the name of a run's directory has a time
+	if run.Scenario != nil {
+		class, name = scenarioClass, filepath.ToSlash(run.Name())
+	}
+	cli.RecordJUnit(cmd.Context(), trialCase(class, name, v))
+
 	if !f.json {
 		return nil
 	}
-	conclusion := r.Verdict()
-	return rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), struct {
-		Verdict   checker.Status `json:"verdict"`
-		Confirmed bool           `json:"fix_confirmed"`
-		Luck      float64        `json:"luck"`
-		RateBound float64        `json:"rate_bound"`
-		*proof.Result
-	}{v.Status, conclusion.Status == checker.Valid, r.Luck(), r.RateBound(), r})
+	return rundir.EncodeJSON(terminal.AsCode(cmd.OutOrStdout()), newTrialJSON(v.Status, r))
+}
+
+// trialJSON is the output of --json for the tries of one run or scenario.
+type trialJSON struct {
+	Verdict   checker.Status `json:"verdict"`
+	Confirmed bool           `json:"fix_confirmed"`
+	Luck      float64        `json:"luck"`
+	RateBound float64        `json:"rate_bound"`
+	*proof.Result
+}
+
+func newTrialJSON(status checker.Status, r *proof.Result) trialJSON {
+	return trialJSON{status, r.Verdict().Status == checker.Valid, r.Luck(), r.RateBound(), r}
+}
+
+// scenarioClass is the JUnit class of a saved scenario, whose path names the case.
+const scenarioClass = "scenario"
+
+// trialCase returns the JUnit case for a verdict on tries.
+func trialCase(class, name string, v *verdicttext.Text) junit.Case {
+	lines := strings.Split(v.String(), "\n")
+	c := junit.FromVerdict(class, name, checker.Verdict{Status: v.Status, Summary: lines[0]}, 0)
+	c.Details, c.Warnings = lines, v.Warnings()
+	return c
 }
 
 // seedsCommand returns the command that tests a fix.
@@ -318,6 +399,9 @@ func (f *replayFlags) checkSave(run *recording.Recording) error {
 
 // saveScenario writes the run's scenario to the file of --save, if it has a rate that can confirm a fix.
 func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording) (saved bool, _ error) {
+	if err := run.MaskCredentials(cmd.Context()); err != nil {
+		return false, err
+	}
 	s, err := run.KeptScenario()
 	if err != nil || s == nil || s.Before.Found == 0 || s.IsOutdated() {
 		return false, err
@@ -331,6 +415,10 @@ func (f *replayFlags) saveScenario(cmd *cobra.Command, run *recording.Recording)
 	err = f.saveOutput().Write(cmd.Context(), func(w io.Writer) error { return s.Write(w, filepath.Dir(f.save)) })
 	if err != nil {
 		return false, err
+	}
+	if len(s.ChangedVars) > 0 {
+		terminal.PrintLine(f.out, "Warning: the file keeps your --set of %s, but its rate was measured without that. "+
+			"It guards against the bug only if the bug can still show with these values.", textfmt.Enumerate(s.ChangedVars))
 	}
 	for _, pair := range s.Test.Set {
 		if name, value, _ := strings.Cut(pair, "="); filepath.IsAbs(value) {

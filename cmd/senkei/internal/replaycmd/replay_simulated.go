@@ -32,7 +32,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 
 	result := runcommand.Checked{Result: again.Result}
 	if isExact || !hasStoppedFailing {
-		return cli.PrintResult(cmd, result, f.json)
+		return f.printResult(cmd, result)
 	}
 
 	switch bug := s.Recording.RemainingBug(); {
@@ -42,7 +42,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 		err = recordOtherRules(again.Dir, string(recorded.Dir))
 	default:
 		result.Notes = append(result.Notes, provesNothing(cmd, string(recorded.Dir)))
-		return cli.PrintResult(cmd, result, f.json)
+		return f.printResult(cmd, result)
 	}
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (f *replayFlags) replaySimulated(cmd *cobra.Command, s *replay.Session) err
 	if result, err = cli.CheckAfterRun(cmd, again.Dir, f.Limits); err != nil {
 		return err
 	}
-	return cli.PrintResult(cmd, result, f.json)
+	return f.printResult(cmd, result)
 }
 
 // printCourse says whether a replay with the given digest was the same as the recorded run.

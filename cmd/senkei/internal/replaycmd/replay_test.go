@@ -2,12 +2,14 @@ package replaycmd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 	"github.com/stretchr/testify/require"
 
+	"senkei/checker"
 	"senkei/harness/record"
 	"senkei/harness/record/signature"
 	"senkei/internal/dev/golden"
@@ -69,5 +71,35 @@ func TestReplayComparesWithTheRecordedRun(t *testing.T) {
 		var out strings.Builder
 		printReplayComparison(&out, then, now)
 		golden.Says(t, fmt.Sprint("case ", i, ": ", out.String()))
+	}
+}
+
+func TestTheValueOfSeedsIsToldFromTheOperands(t *testing.T) {
+	for args, want := range map[string]string{
+		"run":              "[run] auto",
+		"7":                "[7] auto",
+		"run 40":           "[run] 40",
+		"1-5 run":          "[run] 1-5",
+		"7 40":             "[7] 40",
+		"run many":         "[run] many",
+		"a.yaml b.yaml":    "[a.yaml b.yaml] auto",
+		"a.yaml 40 b.yaml": "[a.yaml b.yaml] 40",
+		"a.yaml testdata":  "[a.yaml testdata] auto",
+	} {
+		operands, seeds, err := replayOperands(strings.Fields(args), autoSeeds)
+		require.NoError(t, err)
+		require.Equal(t, want, fmt.Sprint(operands, " ", seeds))
+	}
+}
+
+func TestOneScenarioWithoutAPassKeepsASuiteFromPassing(t *testing.T) {
+	suite := slices.Repeat([]scenarioOutcome{{File: "fixed.yaml", Verdict: checker.Valid}}, 9)
+	require.Equal(t, checker.Valid, suiteText(suite, nil).Status)
+
+	for _, status := range []checker.Status{checker.Unknown, checker.Invalid} {
+		suite = append(suite, scenarioOutcome{File: status.String() + ".yaml", Verdict: status})
+		v := suiteText(suite, nil)
+		require.Equal(t, status, v.Status)
+		require.Contains(t, v.String(), status.String()+".yaml")
 	}
 }
