@@ -23,11 +23,17 @@ import (
 
 const repository = "../../.."
 
-// yamlBlock returns the first YAML block after a heading of a page in docs.
-func yamlBlock(t *testing.T, page, heading string) string {
+// section returns the text below a heading of a page in docs.
+func section(t *testing.T, page, heading string) string {
 	_, text, found := strings.Cut(readFile(t, repository, "docs", page), "\n## "+heading+"\n")
 	require.True(t, found, "%s has no heading %q", page, heading)
-	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(text)
+	text, _, _ = strings.Cut(text, "\n## ")
+	return text
+}
+
+// yamlBlock returns the first YAML block of a section.
+func yamlBlock(t *testing.T, page, heading string) string {
+	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(section(t, page, heading))
 	require.NotNil(t, block)
 	return block[1]
 }
@@ -50,8 +56,11 @@ func TestWorkflowsPassActionlint(t *testing.T) {
 	const summaryStep = "      - name: Write the job summary\n"
 	require.Contains(t, workflow, summaryStep)
 	withSim := strings.Replace(workflow, summaryStep, yamlBlock(t, "guide/ci.md", "Simulate as well")+summaryStep, 1)
+	const ownerStep = "      - name: Take the runs over from root\n"
+	require.Contains(t, workflow, ownerStep)
+	withScenarios := strings.Replace(workflow, ownerStep, yamlBlock(t, "guide/ci.md", scenariosHeading)+ownerStep, 1)
 	own := readFile(t, repository, ".github/workflows/ci.yml")
-	for _, text := range []string{own, workflow, withSim, yamlBlock(t, "reference/campaigns.md", "Share the work")} {
+	for _, text := range []string{own, workflow, withSim, withScenarios, yamlBlock(t, "reference/campaigns.md", "Share the work")} {
 		out, err := lint(text)
 		require.NoError(t, err, out)
 	}
