@@ -16,6 +16,7 @@ import (
 	"runtime"
 	"time"
 
+	"senkei/checker"
 	"senkei/harness"
 	"senkei/harness/cluster"
 	"senkei/harness/record"
@@ -254,6 +255,8 @@ func (h *Hunt) end(ctx context.Context, err error) (Outcome, error) {
 	}
 
 	o := h.conclude()
+	isStopAGap := ctx.Err() != nil || h.bypass != ""
+	o.SummarizesStop = isStopAGap && h.tally.Verdict().Status == checker.Unknown
 	if o.Run != "" {
 		if err := o.Run.MarkLatest(h.ResultsDir); err != nil { // another run may have begun since
 			h.Progress(err.Error())

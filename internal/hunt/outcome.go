@@ -27,6 +27,8 @@ type Outcome struct {
 	// StopReason is a clause that says why the hunt ended before its budget did. It is empty if the reason is a violation
 	// or an error.
 	StopReason string `json:"stop_reason,omitempty"`
+	// SummarizesStop is set if the summary gives that reason, as the cause of an unknown verdict.
+	SummarizesStop bool `json:"-"`
 	// Shrinking says whether to shrink Run. It is nil if there is nothing to shrink.
 	Shrinking *Shrinking `json:"-"`
 

@@ -58,6 +58,7 @@ var needsNoEntry = map[string]string{
 	"internal/run/tally/tally.go: Abort":                                   neverValid,
 	"checker/violation/picture.go":                                         neverValid,
 	"internal/hunt/gaps.go: warnOfUndecidedSwaps":                          neverValid,
+	"internal/hunt/stop.go: noteAnswers":                                   neverValid,
 	"internal/sweep/seedsearch/no_service.go: watchService":                neverValid,
 	"harness/verdict/internal/liveness/restarts.go: CheckNodes":            neverValid,
 	"internal/maelstrom/figures.go: checkAvailability":                     neverValid,

@@ -78,7 +78,7 @@ func huntText(o hunt.Outcome, keptGoing bool, took time.Duration) (v *verdicttex
 		v.AddGroups(o.Tally, o.Groups)
 		addAttacks(v, o)
 	}
-	if !strings.Contains(o.Summary, o.StopReason) { // that of an unknown hunt may give the reason
+	if o.StopReason != "" && !o.SummarizesStop {
 		v.Add(verdicttext.RankList, "Stopped early: %s.", o.StopReason)
 	}
 	v.AddSkipped(o.Skipped)

@@ -127,12 +127,11 @@ func bareOutcome(file string, status checker.Status, summary string) scenarioOut
 // unplayedScenario returns the outcome of a scenario that err has kept from a verdict.
 func unplayedScenario(file string, err error) scenarioOutcome {
 	o := bareOutcome(file, checker.Unknown, "the scenario could not be played")
-	for line := range strings.SplitSeq(err.Error(), "\n") {
+	lines := strings.Split(err.Error(), "\n")
+	for _, line := range lines {
 		o.text.Add(verdicttext.RankDoubt, "%s", line)
 	}
-
-	cause, _, _ := strings.Cut(err.Error(), "\n")
-	o.Summary += ": " + cause
+	o.Summary += ": " + lines[0]
 	return o
 }
 
