@@ -13,6 +13,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 )
 
 // MinFragment is the number of characters below which a partial match of a secret is not masked, because so short a
@@ -26,10 +28,24 @@ const MinFragment = 4
 // hexadecimal. It even finds the parts that an ellipsis has left of a secret, such as "hunt..." for "hunter2". But it
 // masks an ordinary secret, such as "1", only where that is labelled as a credential; see isOrdinary.
 type Redactor struct {
-	forms []*form
-	index formIndex // of all forms
+	known       *knownSecrets // shared with its copies
+	logPatterns []logPattern  // see WithLogPatterns
+}
 
-	logPatterns []logPattern // see WithLogPatterns
+// knownSecrets holds the forms of a Redactor's secrets.
+type knownSecrets struct {
+	public   []string
+	canLearn bool
+	current  atomic.Pointer[formTable] // never changed, but replaced
+
+	mu      sync.Mutex // held while current is replaced
+	learned []Setting
+}
+
+// formTable holds forms, and their index.
+type formTable struct {
+	forms []*form
+	index formIndex
 }
 
 // New returns a Redactor for the given secrets. The map holds each secret's value under its name. For
@@ -37,34 +53,84 @@ type Redactor struct {
 //
 // public lists the names that the run shows in any case, such as that of the store. A secret within one is ordinary.
 func New(secrets Set, public ...string) *Redactor {
-	r := &Redactor{index: formIndex{byPair: map[[2]byte][]*form{}}}
-	spellings := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(secrets)) {
-		secret := strings.TrimSpace(secrets[name])
-		if secret == "" {
-			continue
-		}
-
-		texts, needsLabel := []string{secret}, isOrdinary(secret, public)
-		if !needsLabel {
-			texts = encodings(secrets[name])
-		}
-		for _, text := range texts {
-			f := &form{mask: "$" + name, needsLabel: needsLabel}
-			for _, character := range strings.Split(text, "") {
-				if spellings[character] == nil {
-					spellings[character] = escapes(character)
-				}
-				f.characters = append(f.characters, spellings[character])
-			}
-			r.index.add(f)
-			r.forms = append(r.forms, f)
-		}
-	}
-	if len(r.forms) == 0 {
+	r := NewLearning(secrets, public...)
+	if len(r.known.current.Load().forms) == 0 {
 		return nil
 	}
+	r.known.canLearn = false
 	return r
+}
+
+// NewLearning is like [New], but for a run in which further secrets come up; see [Redactor.Learn]. It never returns nil.
+func NewLearning(secrets Set, public ...string) *Redactor {
+	table := &formTable{index: formIndex{byPair: map[[2]byte][]*form{}}}
+	spellings := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		table.add(name, secrets[name], public, spellings)
+	}
+
+	known := &knownSecrets{public: public, canLearn: true}
+	known.current.Store(table)
+	return &Redactor{known: known}
+}
+
+// add adds the forms of a secret. spellings caches the escapes of characters.
+func (t *formTable) add(name, value string, public []string, spellings map[string][]string) {
+	secret := strings.TrimSpace(value)
+	if secret == "" {
+		return
+	}
+
+	texts, needsLabel := []string{secret}, isOrdinary(secret, public)
+	if !needsLabel {
+		texts = encodings(value)
+	}
+	for _, text := range texts {
+		f := &form{mask: "$" + name, needsLabel: needsLabel}
+		for _, character := range strings.Split(text, "") {
+			if spellings[character] == nil {
+				spellings[character] = escapes(character)
+			}
+			f.characters = append(f.characters, spellings[character])
+		}
+		t.index.add(f)
+		t.forms = append(t.forms, f)
+	}
+}
+
+// CanLearn reports whether r comes from [NewLearning].
+func (r *Redactor) CanLearn() bool { return r != nil && r.known.canLearn }
+
+// Learn adds secrets to a Redactor from [NewLearning], and to all its copies. It may be called while they are in use.
+func (r *Redactor) Learn(secrets ...Setting) {
+	if len(secrets) == 0 {
+		return
+	}
+	k := r.known
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	// Appending to the old table's slices is safe: its readers never look beyond their lengths.
+	table := *k.current.Load()
+	table.index.byPair = maps.Clone(table.index.byPair)
+	spellings := map[string][]string{}
+	for _, secret := range secrets {
+		if !slices.ContainsFunc(k.learned, func(s Setting) bool { return s.Value == secret.Value }) {
+			k.learned = append(k.learned, secret)
+			table.add(variableName(secret.Name), secret.Value, k.public, spellings)
+		}
+	}
+	k.current.Store(&table)
+}
+
+// Learned returns the secrets that [Redactor.Learn] has added.
+func (r *Redactor) Learned() []Setting {
+	if r == nil {
+		return nil
+	}
+	r.known.mu.Lock()
+	defer r.known.mu.Unlock()
+	return slices.Clone(r.known.learned)
 }
 
 // Source is implemented by a cluster.System that has secrets.
@@ -124,18 +190,19 @@ func (r *Redactor) mask(text string, moreFollows bool) (masked, rest string) {
 
 // find returns the occurrences of secrets in text, and the offset at which it stopped; see mask.
 func (r *Redactor) find(text string, moreFollows bool) (matches []occurrence, end int) {
+	table := r.known.current.Load()
 	hasEllipsis := strings.Contains(text, "…")
 	for i := 0; i < len(text); {
 		if !hasEllipsis {
-			i = r.index.skip(text, i)
+			i = table.index.skip(text, i)
 		}
 
 		// The index knows only the first two bytes of a form. An ellipsis may have replaced those, and the second may be
 		// yet to come.
-		forms := r.index.candidates(text[i:])
+		forms := table.index.candidates(text[i:])
 		afterEllipsis := hasEllipsis && (strings.HasSuffix(text[:i], "…") || strings.HasSuffix(text[:i], "… "))
 		if afterEllipsis || moreFollows && i == len(text)-1 {
-			forms = r.forms
+			forms = table.forms
 		}
 
 		length, mask, unfinished := secretAtStart(forms, text[:i], text[i:], afterEllipsis)

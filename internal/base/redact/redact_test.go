@@ -126,3 +126,13 @@ func TestASecretIsMaskedInJSONThatPythonPrintsAsBytes(t *testing.T) {
 	r := New(Set{"PASSWORD": `op3n"b\c&é <'`})
 	require.Equal(t, `b'{"p": "$PASSWORD"}'`, r.Text(`b'{"p": "op3n\\"b\\\\c\\u0026\xc3\xa9 \\u003c\'"}'`))
 }
+
+func TestALearnedSecretIsMaskedByAllCopies(t *testing.T) {
+	r := NewLearning(Set{})
+	copied := r.WithLogPatterns(nil)
+	require.Equal(t, "issued s.4fK2x9", copied.Text("issued s.4fK2x9"))
+
+	r.Learn(Setting{Name: "root_token", Value: "s.4fK2x9"})
+	require.Equal(t, "issued $ROOT_TOKEN", copied.Text("issued s.4fK2x9"))
+	require.Len(t, copied.Learned(), 1)
+}
