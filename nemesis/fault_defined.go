@@ -51,6 +51,9 @@ type Definition struct {
 	Targets Spec `json:"targets,omitempty"`
 	// Maintenance is set if the fault is a request to the store, and not a command; see [Maintenance].
 	Maintenance bool `json:"maintenance,omitempty"`
+	// BuiltIn is set if the requests carry out the built-in kind of this name, which is [Member] or [Transfer]. The faults
+	// are then those of that kind, so no run stores the definition.
+	BuiltIn bool `json:"-"`
 }
 
 // Defined is a user-defined fault, which runs the user's commands on its targets. Its name and its effect
@@ -75,6 +78,10 @@ func (t Table) With(defined ...Definition) Table {
 // kind returns the metadata and the parser for the user-defined fault d, so that schedules can use it like a
 // built-in fault.
 func (d Definition) kind() Kind {
+	if d.BuiltIn {
+		return d.builtInKind()
+	}
+
 	usual := Targets{Spec: cmp.Or(d.Targets, One)}
 	lasts := "for: 2s, "
 	if d.Momentary {
@@ -94,7 +101,8 @@ func (d Definition) kind() Kind {
 			}
 			return d.fault(draws.FewTargets())
 		},
-		zero: d.fault(Targets{}),
+		isRequest: d.Maintenance,
+		zero:      d.fault(Targets{}),
 		read: func(n ast.Node) (Step, error) {
 			step, err := readCompletedFault(n, func(f *Defined) {
 				f.definition = d
@@ -117,6 +125,23 @@ func (d Definition) kind() Kind {
 	}
 	return k
 }
+
+// builtInKind returns the built-in kind that the requests of d carry out.
+func (d Definition) builtInKind() Kind {
+	k := transferKind
+	if d.Name == memberKind.Name() {
+		k = memberKind
+		if d.Targets != "" {
+			k.Draw = func(*Draws) Fault { return Member{Targets{Spec: d.Targets}} }
+		}
+	}
+	k.isRequest = true
+	return k
+}
+
+// IsRequest reports whether the kind consists of maintenance requests. Its faults are of the type [Maintenance],
+// [Member] or [Transfer].
+func (k Kind) IsRequest() bool { return k.isRequest }
 
 // fault returns the fault that d defines, with the given targets.
 func (d Definition) fault(t Targets) Fault {

@@ -8,7 +8,8 @@ import (
 )
 
 // Member is a fault that removes its targets from the cluster's membership, one at a time. The targets' processes keep
-// running. Healing adds the targets back and waits until they are voters.
+// running. Healing adds the targets back and waits until they are voters. If the store requires it, they return as new
+// servers with empty disks; see [cluster.JoinOrder].
 type Member struct {
 	// The nodes to remove. They may be at most half of the cluster, so that enough members remain to run it.
 	Targets Targets `yaml:"targets" json:"targets"`

@@ -65,6 +65,8 @@ type Kind struct {
 	// plan of every seed.
 	Draw func(*Draws) Fault
 
+	isRequest bool // see IsRequest
+
 	zero Fault
 	read func(ast.Node) (Step, error)
 }

@@ -162,26 +162,37 @@ func probeEach[T any](all []T, probe func(T) (saw string, err error)) (string, e
 
 // probeVoters asks the leader which nodes are voters. With voters true, it succeeds if all of the given
 // nodes are voters. With voters false, it succeeds if none are.
-//
-// If several nodes claim to lead, the one with the highest term counts as the leader.
 func probeVoters(ctx context.Context, c cluster.Cluster, nodes []history.NodeID, voters bool) (string, error) {
+	leader, err := askLeader(ctx, c)
+	return probeAll(nodes, fmt.Sprintf("to vote: %t", voters), func(n history.NodeID) (string, bool, error) {
+		if err != nil {
+			return "", false, err
+		}
+		votes := slices.Contains(leader.Members, cluster.Member{Node: n, Voter: true})
+		return fmt.Sprintf("%s votes, says %s: %t", n, leader.Node, votes), votes == voters, nil
+	})
+}
+
+// askLeader returns the status of the leader, with its members. If several nodes claim to lead, the one with the highest
+// term counts.
+func askLeader(ctx context.Context, c cluster.Cluster) (leader cluster.Status, _ error) {
+	if reporter, err := cluster.As[cluster.MemberReporter](c); err == nil {
+		return reporter.LeaderStatus(ctx)
+	}
 	observer, err := cluster.As[cluster.Observer](c)
 	if err != nil {
-		return "", err
+		return leader, err
 	}
-	var leader cluster.Status
+
 	for _, n := range c.Nodes() {
 		if s, err := observer.Status(ctx, n); err == nil && s.IsLeader && s.Term >= leader.Term {
 			leader = s
 		}
 	}
-	return probeAll(nodes, fmt.Sprintf("to vote: %t", voters), func(n history.NodeID) (string, bool, error) {
-		if leader.Node == "" {
-			return "", false, ErrNoLeader
-		}
-		votes := slices.Contains(leader.Members, cluster.Member{Node: n, Voter: true})
-		return fmt.Sprintf("%s votes, says %s: %t", n, leader.Node, votes), votes == voters, nil
-	})
+	if leader.Node == "" {
+		return leader, ErrNoLeader
+	}
+	return leader, nil
 }
 
 // maxListed is the largest number of nodes or links that a probe's summary or error message describes. The

@@ -53,4 +53,6 @@ type FaultCommands struct {
 	//     it. The command must then always exit with status 0.
 	Confirm []string `json:"confirm,omitempty"`
 	Shows   string   `json:"shows,omitempty"`
+	// AwaitsStart is set if the fault restarts the node, and the system has work to do after each start.
+	AwaitsStart bool `json:"-"`
 }

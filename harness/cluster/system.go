@@ -82,6 +82,9 @@ type Endpoint struct {
 	// HostNames holds additional names by which the nodes know each other, if the user's own set-up defines any.
 	HostNames map[history.NodeID][]string
 	DataDir   string // an existing, writable directory that survives a kill
+	// Members is nil at the cluster's first start. For a node that joins as a new server, it lists the present members,
+	// including this node. See [Joiner].
+	Members []history.NodeID
 }
 
 // Launch says how one node is started.
@@ -301,21 +304,6 @@ type Former interface {
 	// Form joins the nodes into one cluster. It is called after all the nodes are ready, and before the run's
 	// clock starts. The runtime retries it until it succeeds, unless the error wraps ErrPermanent.
 	Form(ctx context.Context, nodes []Node) error
-}
-
-// Membership is an optional interface of a System that can add and remove members while it runs. The "at"
-// argument of each method is the node that receives the request. It must be the leader, because other nodes
-// refuse membership changes.
-type Membership interface {
-	// AddMember adds node n to the cluster. peer holds the addresses at which the other nodes reach n. The
-	// new node becomes a voter once it has caught up, and LeaderView.Status then lists it as a voter.
-	AddMember(ctx context.Context, at Node, n history.NodeID, peer Ports) error
-	RemoveMember(ctx context.Context, at Node, n history.NodeID) error
-}
-
-// LeaderTransfer is an optional interface of a System whose leader can hand its leadership to another node.
-type LeaderTransfer interface {
-	Transfer(ctx context.Context, leader Node, to history.NodeID) error
 }
 
 // KeyPrefixer is an optional interface of a System whose clients add a prefix to every key. The prefix keeps

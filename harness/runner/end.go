@@ -216,6 +216,7 @@ func (r *run) saveOutcome(files runFiles, failure error) error {
 
 	failure = r.recordRuntimeFailure(failure)
 	r.outcome.Observed = files.observed.counts
+	r.outcome.Observed.MembershipChanges = max(r.outcome.Observed.MembershipChanges, countMemberChanges(r.cluster))
 	r.outcome.Ended = time.Now().UTC()
 
 	// test.json comes last, because it holds the sizes of the other files.

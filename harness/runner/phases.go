@@ -226,6 +226,11 @@ func (r *run) recoverAndRead(ctx context.Context, healed time.Duration) error {
 	if err := r.drive(ctx, phaseRecovering, deadline, over); err != nil {
 		return err
 	}
+	if isWhole, err := r.settleRemovals(ctx); !isWhole {
+		r.outcome.Healed = 0 // the removal is still in force
+		return err
+	}
+
 	switch r.outcome.Exited = r.nodesHaveExited(); {
 	case r.outcome.Exited:
 		deadline = r.cluster.Now()

@@ -182,29 +182,31 @@ func createHistory(t record.Record, dir record.Dir) (*history.Recorder, error) {
 
 // run holds the state of one call to Run.
 type run struct {
-	test      record.Record // as planned, before any outcome; never changes
-	outcome   outcome
-	dir       record.Dir
-	cluster   cluster.Cluster
-	secrets   *redact.Redactor
-	phases    workloads.Phases
-	loop      *loop.Loop
-	injector  *loop.Injector
-	faults    *faultFeed
-	poller    *poller
-	online    *online.Checker
-	progress  *progress
-	programs  *programWatcher
-	runtime   runtimeWatcher
-	successes successes
-	baseline  *probing.Baseline
-	requests  *rundir.RequestLog
-	inspector *nodeInspector        // nil if the cluster is not an Inspector
-	succeeded map[history.Func]bool // kinds of operation that have succeeded; see replyCounter
-	sampler   *replicaSampler       // nil unless the replicas are compared
-	lag       *lagWatcher           // nil unless the replicas may lag
-	deletes   *deleteTrial          // nil unless the workload adds deletes
-	detach    bool                  // leave the nodes running after the run
+	test    record.Record // as planned, before any outcome; never changes
+	outcome outcome
+	dir     record.Dir
+	cluster cluster.Cluster
+	secrets *redact.Redactor
+
+	lateRemovals []history.NodeID // see settleRemovals
+	phases       workloads.Phases
+	loop         *loop.Loop
+	injector     *loop.Injector
+	faults       *faultFeed
+	poller       *poller
+	online       *online.Checker
+	progress     *progress
+	programs     *programWatcher
+	runtime      runtimeWatcher
+	successes    successes
+	baseline     *probing.Baseline
+	requests     *rundir.RequestLog
+	inspector    *nodeInspector        // nil if the cluster is not an Inspector
+	succeeded    map[history.Func]bool // kinds of operation that have succeeded; see replyCounter
+	sampler      *replicaSampler       // nil unless the replicas are compared
+	lag          *lagWatcher           // nil unless the replicas may lag
+	deletes      *deleteTrial          // nil unless the workload adds deletes
+	detach       bool                  // leave the nodes running after the run
 
 	situations *situation.Tracker
 	recorder   *history.Recorder

@@ -13,15 +13,18 @@ import (
 // maintenanceKinds returns the maintenance requests that p's cluster can get.
 func maintenanceKinds(p nemesis.Profile) nemesis.Table {
 	return slices.DeleteFunc(slices.Clone(p.Kinds), func(k nemesis.Kind) bool {
-		_, isMaintenance := k.Zero().(nemesis.Maintenance)
-		return !isMaintenance || p.Lacks(k) != nil
+		return !k.IsRequest() || p.Lacks(k) != nil
 	})
 }
 
 // scenesOf returns the scenes of one maintenance request.
 func scenesOf(k nemesis.Kind) []scene {
 	if !k.Zero().Damage().Momentary { // it occupies its targets, so no crash can hit them
-		return []scene{killAfter(k), duringAbsence(k)}
+		all := []scene{killAfter(k), duringAbsence(k)}
+		if _, isMember := k.Zero().(nemesis.Member); isMember {
+			all = append(all, memberScenes...)
+		}
+		return all
 	}
 	return []scene{killAfter(k), crashInto(k), duringCatchUp(k)}
 }
@@ -62,11 +65,13 @@ func crashInto(k nemesis.Kind) scene {
 		request: k.Name(),
 		kinds:   []string{"crash"},
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
-			request := k.Draw(d.Draws).(nemesis.Maintenance)
+			request := k.Draw(d.Draws)
 			crash := drawCrash(d, everyNode, callsMax)
-			if d.Rand.IntN(3) > 0 {
-				crash.Targets = request.Targets
-				request.Targets = targetsOfStep(firstStep)
+			if targets := nemesis.TargetsOf(request); targets.IsZero() {
+				crash.Targets = leader // a transfer needs a successor that is free of faults
+			} else if d.Rand.IntN(3) > 0 {
+				crash.Targets = targets
+				request = nemesis.WithTargets(request, targetsOfStep(firstStep))
 			}
 			return nemesis.Schedule{
 				{After: nemesis.Events{startDelay, nemesis.Write}, For: d.drawShortHold(), Fault: crash},
@@ -89,7 +94,7 @@ func duringCatchUp(k nemesis.Kind) scene {
 		furtherSteps: 2, // of restartOthers
 		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
 			same := targetsOfStep(firstStep)
-			request := withRequestTargets(k.Draw(d.Draws).(nemesis.Maintenance), same)
+			request := withRequestTargets(k.Draw(d.Draws), same)
 
 			s := nemesis.Schedule{
 				// A partition would not do: the connections outlive it, and then deliver all that they have queued.
@@ -124,8 +129,7 @@ func duringAbsence(k nemesis.Kind) scene {
 	s.request = k.Name()
 	s.steps = func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
 		steps := forgottenFollowerScene.steps(d, startDelay, firstStep)
-		request := k.Draw(d.Draws).(nemesis.Maintenance)
-		request.Targets = targetsOfStep(firstStep)
+		request := nemesis.WithTargets(k.Draw(d.Draws), targetsOfStep(firstStep))
 		hold := steps[0].For + d.drawLongHold()
 		return append(steps, nemesis.Step{After: nemesis.Events{stepHolds(firstStep)}, For: hold, Fault: request})
 	}
@@ -147,7 +151,7 @@ func (s scene) withOtherRequests(others nemesis.Table) scene {
 
 		for _, k := range others {
 			if k.Name() != s.request && k.Zero().Damage().Momentary && d.Rand.IntN(2) == 0 {
-				steps = append(steps, alongside(own, k.Draw(d.Draws).(nemesis.Maintenance)))
+				steps = append(steps, alongside(own, k.Draw(d.Draws)))
 			}
 		}
 		return steps
@@ -157,8 +161,8 @@ func (s scene) withOtherRequests(others nemesis.Table) scene {
 
 // alongside returns a step that sends a request at the same moment as the step of another. If that one aims at the
 // target of a fault, so does the new request.
-func alongside(step nemesis.Step, request nemesis.Maintenance) nemesis.Step {
-	aim := step.Fault.(nemesis.Maintenance).Targets
+func alongside(step nemesis.Step, request nemesis.Fault) nemesis.Step {
+	aim := nemesis.TargetsOf(step.Fault)
 	if _, followsFault := aim.Spec.ReferencedStep(); followsFault {
 		request = withRequestTargets(request, aim)
 	}
@@ -166,11 +170,11 @@ func alongside(step nemesis.Step, request nemesis.Maintenance) nemesis.Step {
 }
 
 // withRequestTargets returns the request with other targets. A request that only the leader can serve keeps its own.
-func withRequestTargets(f nemesis.Maintenance, targets nemesis.Targets) nemesis.Maintenance {
-	if d, _ := nemesis.DefinitionOf(f); d.Targets != nemesis.Leader {
-		f.Targets = targets
+func withRequestTargets(f nemesis.Fault, targets nemesis.Targets) nemesis.Fault {
+	if d, _ := nemesis.DefinitionOf(f); d.Targets == nemesis.Leader {
+		return f
 	}
-	return f
+	return nemesis.WithTargets(f, targets)
 }
 
 // OfMaintenance returns the names of the scenes that mix the maintenance requests among p.Kinds with faults.

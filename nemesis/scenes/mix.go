@@ -25,6 +25,8 @@ type Mix struct {
 	// opening, if not empty, is the first round of scenes. It has a fixed order, so that a short run gets the first
 	// ones. All scenes then also follow each other more closely.
 	opening []scene
+	// changesMembers is set if the schedule comes from [planMemberChanges].
+	changesMembers bool
 	// isOwnKind is set if the mix has one kind of fault, which comes from a Definition.
 	isOwnKind bool
 }
@@ -41,7 +43,7 @@ func Mixes() []Mix {
 		{Name: "disks", Summary: "disks in trouble, power cut", kinds: []string{"disk", "power", "kill"}},
 		{Name: "clocks", Summary: "clocks wrong, messages late", kinds: []string{"clock", "delay", "pause"}},
 		{Name: "membership", Summary: "members removed and replaced, the leadership handed over, " +
-			"beside crashes and cuts", kinds: []string{"member", "transfer", "replace", "kill", "partition"}},
+			"beside crashes and cuts", kinds: []string{"member", "transfer", "replace", "kill", "partition"}, changesMembers: true},
 		{Name: "storm", Summary: "every available fault, often several at once",
 			interval: time.Second, hold: 2 * time.Second, overlap: 60},
 		{Name: "adaptive", Summary: "faults at moments of the protocol: entries not yet committed, " +
@@ -67,7 +69,7 @@ func FindMix(t nemesis.Table, name string) (Mix, error) {
 	}
 
 	// Scenes cannot use a description's own faults, so a hunt plays each as an attack under the name of its kind.
-	if k, err := t.Named(name); err == nil && k.IsDefined() {
+	if k, err := t.Named(name); err == nil && (k.IsDefined() || k.IsRequest()) {
 		return Mix{Name: name, Summary: k.Summary, kinds: []string{name}, isOwnKind: true}, nil
 	}
 
@@ -97,8 +99,12 @@ func (m Mix) Plan(rng *rand.Rand, p nemesis.Profile) (nemesis.Schedule, error) {
 		// A run must inject each of its kinds. Other faults could keep a crash point from coming, or make the store refuse
 		// a maintenance request.
 		switch k.Zero().(type) {
-		case nemesis.Crash, nemesis.Maintenance:
-			if !m.isOwnKind {
+		case nemesis.Crash:
+			return true
+		case nemesis.Maintenance:
+			// A mix of transfers takes a leader that only steps down, for lack of one that names its successor.
+			isStepDown := m.kinds != nil && k.Zero().Damage().Momentary
+			if !m.isOwnKind && !isStepDown {
 				return true
 			}
 		}
@@ -114,5 +120,8 @@ func (m Mix) Plan(rng *rand.Rand, p nemesis.Profile) (nemesis.Schedule, error) {
 	p.Interval = cmp.Or(p.Interval, min(m.interval, p.Duration))
 	p.Hold = cmp.Or(p.Hold, min(m.hold, p.Duration))
 	p.Overlap = m.overlap
+	if m.changesMembers {
+		return planMemberChanges(rng, p)
+	}
 	return nemesis.Plan(rng, p)
 }

@@ -39,7 +39,7 @@ func Find(t nemesis.Table, name string) (Mix, bool) {
 func allScenes(t nemesis.Table) []scene {
 	all := slices.Clone(builtIn)
 	for _, k := range t {
-		if _, isMaintenance := k.Zero().(nemesis.Maintenance); isMaintenance {
+		if k.IsRequest() {
 			all = append(all, scenesOf(k)...)
 		}
 	}

@@ -85,6 +85,10 @@ func (s scene) lacks(p nemesis.Profile) error {
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s: this kind of fault is not available", name)
+		case kind.IsDefined() && kind.IsRequest() && name == "member":
+			return errors.New("member: the description does not say who votes: add `list` to that maintenance request")
+		case kind.IsDefined() && kind.IsRequest():
+			return fmt.Errorf("%s: the description does not say who leads next: add `to: target` to that maintenance request", name)
 		case kind.IsDefined():
 			return fmt.Errorf("%s: the description's own faults have no scenes", name)
 		}

@@ -146,7 +146,7 @@ func drawWaves(d *draws, p nemesis.Profile, kinds nemesis.Table) nemesis.Schedul
 // other kinds together, because stalls reach the bugs that real nodes hardly ever show.
 func drawKinds(rng *rand.Rand, p nemesis.Profile) nemesis.Table {
 	possible := slices.DeleteFunc(slices.Clone(p.Kinds), func(k nemesis.Kind) bool {
-		return !slices.Contains(mixedKinds, k.Name()) || !p.Has(k.Name())
+		return !slices.Contains(mixedKinds, k.Name()) || !p.Has(k.Name()) || k.IsRequest()
 	})
 	possible = append(possible, maintenanceKinds(p)...)
 	var kinds nemesis.Table

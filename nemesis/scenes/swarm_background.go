@@ -22,7 +22,7 @@ func drawBackground(d *draws, p nemesis.Profile, slowDiskPercent int) nemesis.Sc
 		})
 	}
 	for _, k := range maintenanceKinds(p) {
-		if d.Rand.IntN(4) == 0 && k.Zero().Damage().Momentary {
+		if d.Rand.IntN(4) == 0 && k.IsDefined() && k.Zero().Damage().Momentary {
 			period := time.Duration(d.Milliseconds(300, 600)) << d.Rand.IntN(4)
 			s = append(s, nemesis.Step{
 				At: min(period, p.Duration/2), Every: p.MeanSpacing(period, 1), Fault: drawSurvivable(d, p, k),

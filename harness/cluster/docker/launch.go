@@ -98,14 +98,39 @@ func (c *Cluster) startNode(ctx context.Context, n *node, l cluster.Launch, imag
 	}
 	ctx, cancel := detachedContext(ctx)
 	defer cancel()
+
+	n.images = images
+	for i, p := range l.Processes {
+		prog := &program{name: string(n.id), container: c.nodeName(n), upgrade: images[i].new}
+		if p.Name != "" {
+			prog.name, prog.container = prog.name+" "+p.Name, c.programContainerName(n, p.Name)
+		}
+		n.programs = append(n.programs, prog)
+	}
+	if err := c.createContainers(ctx, n, l); err != nil {
+		return err
+	}
+
+	for _, p := range n.programs {
+		if err := c.cli.ContainerStart(ctx, p.container, container.StartOptions{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createContainers creates the containers of the node's programs, and the volumes that they lack. It writes the node's
+// initial files.
+func (c *Cluster) createContainers(ctx context.Context, n *node, l cluster.Launch) error {
 	if err := c.createDataVolume(ctx, n); err != nil {
 		return err
 	}
 	for i, p := range l.Processes {
-		if err := c.createProgram(ctx, n, p, images[i]); err != nil {
+		if err := c.createProgram(ctx, n, n.programs[i], p, n.images[i]); err != nil {
 			return fmt.Errorf("create its container: %w", err)
 		}
 	}
+
 	for i, p := range l.Processes {
 		if err := c.copyScratchFolders(ctx, p, n.programs[i].container); err != nil {
 			return err
@@ -115,14 +140,7 @@ func (c *Cluster) startNode(ctx context.Context, n *node, l cluster.Launch, imag
 		return fmt.Errorf("write its files: %w", err)
 	}
 	if disk := c.disks[n.id]; disk != nil {
-		if err := disk.Settle(); err != nil {
-			return err
-		}
-	}
-	for _, p := range n.programs {
-		if err := c.cli.ContainerStart(ctx, p.container, container.StartOptions{}); err != nil {
-			return err
-		}
+		return disk.Settle()
 	}
 	return nil
 }
@@ -140,14 +158,9 @@ func (c *Cluster) createDataVolume(ctx context.Context, n *node) error {
 	return nil
 }
 
-// createProgram adds the process p to node n, and creates its container. If the process has a second version
+// createProgram creates the container of a program, which runs the process p. If the process has a second version
 // for upgrades, it also creates a container for that version.
-func (c *Cluster) createProgram(ctx context.Context, n *node, p cluster.Process, images versions) error {
-	prog := &program{name: string(n.id), container: c.nodeName(n), upgrade: images.new}
-	if p.Name != "" {
-		prog.name, prog.container = prog.name+" "+p.Name, c.programContainerName(n, p.Name)
-	}
-	n.programs = append(n.programs, prog)
+func (c *Cluster) createProgram(ctx context.Context, n *node, prog *program, p cluster.Process, images versions) error {
 	err := c.createContainer(ctx, n, p, images.old, prog.container)
 	if err == nil && images.new != "" {
 		p.Binary = p.Upgrade
@@ -196,7 +209,7 @@ func (c *Cluster) confine(
 
 	for i, folder := range c.sandbox.tempFolders {
 		// For a node's further containers, the daemon returns the existing volume.
-		name := fmt.Sprintf("%s.tmp-%d", c.volumeName(n), i)
+		name := c.tempVolumeName(n, i)
 		if _, err := c.cli.VolumeCreate(ctx, volume.CreateOptions{Name: name, Labels: c.nodeLabels(n)}); err != nil {
 			return fmt.Errorf("make the volume for %s: %w", folder, err)
 		}

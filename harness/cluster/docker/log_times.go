@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
+	"os"
 	"time"
 
 	"github.com/docker/docker/api/types/container"
@@ -26,18 +28,40 @@ func (c *Cluster) LogTimes(ctx context.Context, id history.NodeID, note func(siz
 		return err
 	})
 	for _, p := range c.nodes[id].programs {
+		p.mu.Lock()
+		former := p.formerLogs
+		p.mu.Unlock()
+		for _, path := range former {
+			if err := readFormerLog(path, w); err != nil {
+				return err
+			}
+		}
+
 		for _, name := range p.containers() {
-			log, err := c.cli.ContainerLogs(ctx, name, container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true})
+			log, err := c.openStampedLog(ctx, name)
 			if err != nil {
 				return err
 			}
-			_, err = stdcopy.StdCopy(w, w, log)
-			if err := errors.Join(err, log.Close()); err != nil {
+			if err := w.readAll(log); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// openStampedLog returns the whole log of a container in the daemon's stream format, with the time of each message.
+func (c *Cluster) openStampedLog(ctx context.Context, name string) (io.ReadCloser, error) {
+	return c.cli.ContainerLogs(ctx, name, container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true})
+}
+
+// readFormerLog passes the messages of a removed container to w.
+func readFormerLog(path string, w stampWriter) error {
+	log, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return w.readAll(log)
 }
 
 // byteCounter is a writer that only counts.
@@ -61,4 +85,10 @@ func (w stampWriter) Write(message []byte) (int, error) {
 		return 0, err
 	}
 	return len(message), nil
+}
+
+// readAll passes the messages of a stamped log to w, and closes the log.
+func (w stampWriter) readAll(log io.ReadCloser) error {
+	_, err := stdcopy.StdCopy(w, w, log)
+	return errors.Join(err, log.Close())
 }

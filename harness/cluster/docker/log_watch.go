@@ -2,7 +2,6 @@ package docker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -11,7 +10,6 @@ import (
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/container"
-	"github.com/docker/docker/pkg/stdcopy"
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
@@ -90,7 +88,7 @@ func (t *containerTail) copyNew(ctx context.Context, w io.Writer) error {
 	log, err := t.cluster.cli.ContainerLogs(ctx, t.program.container, container.LogsOptions{
 		ShowStdout: true, ShowStderr: true, Follow: true, Timestamps: true, Since: t.since.Format(time.RFC3339Nano),
 	})
-	if cerrdefs.IsNotFound(err) && t.program.upgrade != "" { // an upgrade is swapping the names of its containers
+	if cerrdefs.IsNotFound(err) || cerrdefs.IsConflict(err) { // an upgrade or a join is replacing its container
 		return nil
 	}
 	if err != nil {
@@ -104,6 +102,5 @@ func (t *containerTail) copyNew(ctx context.Context, w io.Writer) error {
 		_, err := w.Write(text)
 		return err
 	})
-	_, err = stdcopy.StdCopy(messages, messages, log)
-	return errors.Join(err, log.Close())
+	return messages.readAll(log)
 }

@@ -194,6 +194,9 @@ func (c *Cluster) Inspect(ctx context.Context, id history.NodeID) (cluster.NodeS
 	if n == nil {
 		return cluster.NodeState{}, fmt.Errorf("%q is not a node of this cluster", id)
 	}
+	n.installMu.RLock()
+	defer n.installMu.RUnlock()
+
 	var condition cluster.NodeState
 	running, frozen, stopped := 0, 0, 0
 	for _, p := range n.programs {

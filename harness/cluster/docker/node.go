@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/pkg/stdcopy"
@@ -45,6 +46,9 @@ type node struct {
 	described   []cluster.Port // as the system or the compose file asks for them
 	portNumbers map[string]int // container port numbers by name
 
+	images    []versions   // of each program; nil if the node comes from a compose file
+	installMu sync.RWMutex // held while the programs' containers are replaced; see join.go
+
 	netStarted string // when the net container started, in the daemon's words
 	rules      rules
 }
@@ -61,6 +65,7 @@ type program struct {
 	mu            sync.Mutex
 	crashes       []cluster.ExitError // the unexpected exits, without their Node
 	crashLines    crashLines
+	formerLogs    []string // files with the logs of its removed containers; see [Cluster.openStampedLog]
 }
 
 // expectExit notes that Senkei is about to stop the program. A log line can trigger that before the daemon has confirmed
@@ -154,10 +159,18 @@ func (p *program) containers() []string {
 // logs writes the program's complete log to w.
 func (c *Cluster) logs(ctx context.Context, p *program, w io.Writer) error {
 	p.mu.Lock()
-	saved := p.crashLines
+	saved, former := p.crashLines, p.formerLogs
 	p.mu.Unlock()
 
 	return saved.restoreTo(w, func(w io.Writer) (err error) {
+		for _, path := range former {
+			err = errors.Join(err, noteDroppedLines(w, wholeLogBytesMax, func(w io.Writer) error {
+				return readFormerLog(path, func(text []byte, _ time.Time) error {
+					_, err := w.Write(text)
+					return err
+				})
+			}))
+		}
 		for _, name := range p.containers() {
 			copyAll := func(w io.Writer) error { return c.copyLog(ctx, name, "all", w) }
 			err = errors.Join(err, noteDroppedLines(w, wholeLogBytesMax, copyAll))

@@ -45,8 +45,12 @@ func (c *Cluster) terminate(ctx context.Context, p *program) error {
 // that the daemon reports. The daemon may run on another machine or in another PID namespace, and its PID
 // would then name an unrelated process here.
 func (c *Cluster) processes(ctx context.Context, id history.NodeID) ([]processes.Process, error) {
+	n := c.nodes[id]
+	n.installMu.RLock()
+	defer n.installMu.RUnlock()
+
 	var all []processes.Process
-	for _, p := range c.nodes[id].programs {
+	for _, p := range n.programs {
 		info, err := c.cli.ContainerInspect(ctx, p.container)
 		if err != nil {
 			return nil, err

@@ -64,6 +64,11 @@ func (c *Cluster) nodeName(n *node) string   { return "senkei-" + c.run + "-" + 
 func (c *Cluster) netName(n *node) string    { return c.nodeName(n) + netSuffix }
 func (c *Cluster) volumeName(n *node) string { return c.nodeName(n) }
 
+// tempVolumeName returns the name of the volume for the node's temporary folder with the index i; see tempFolders.
+func (c *Cluster) tempVolumeName(n *node, i int) string {
+	return fmt.Sprintf("%s.tmp-%d", c.volumeName(n), i)
+}
+
 // programContainerName returns the name of the container that runs one of node n's processes. The result never
 // ends in netSuffix or inactiveSuffix, so it cannot clash with the node's other containers.
 func (c *Cluster) programContainerName(n *node, process string) string {
@@ -135,26 +140,30 @@ func (c *Cluster) start(ctx context.Context, opts Options) error {
 
 // launches returns the launch configuration of each node. The addresses of all nodes must be known.
 func (c *Cluster) launches() map[history.NodeID]cluster.Launch {
-	peers := map[history.NodeID]cluster.Ports{}
-	hostNames := map[history.NodeID][]string{}
-	for id, n := range c.nodes {
-		peers[id] = n.addressesOn(n.ip.String())
-		if n.service != nil {
-			hostNames[id] = append([]string{n.ip.String()}, n.service.Aliases...)
-		}
-	}
 	all := map[history.NodeID]cluster.Launch{}
 	for _, id := range c.order {
-		all[id] = c.sys.Launch(cluster.Endpoint{
-			ID:        id,
-			Nodes:     c.order,
-			Listen:    c.nodes[id].addressesOn("0.0.0.0"),
-			Peers:     peers,
-			HostNames: hostNames,
-			DataDir:   dataDir,
-		})
+		all[id] = c.sys.Launch(c.endpoint(id))
 	}
 	return all
+}
+
+// endpoint returns the addresses and the data directory with which a node starts.
+func (c *Cluster) endpoint(id history.NodeID) cluster.Endpoint {
+	e := cluster.Endpoint{
+		ID:        id,
+		Nodes:     c.order,
+		Listen:    c.nodes[id].addressesOn("0.0.0.0"),
+		Peers:     map[history.NodeID]cluster.Ports{},
+		HostNames: map[history.NodeID][]string{},
+		DataDir:   dataDir,
+	}
+	for _, n := range c.nodes {
+		e.Peers[n.id] = n.addressesOn(n.ip.String())
+		if n.service != nil {
+			e.HostNames[n.id] = append([]string{n.ip.String()}, n.service.Aliases...)
+		}
+	}
+	return e
 }
 
 // awaitReady waits until the node is ready, and fails if the node exits first. It also reapplies the node's
@@ -164,6 +173,7 @@ func (c *Cluster) awaitReady(ctx context.Context, n *node) error {
 		at := cluster.Node{ID: n.id, Ports: n.ports, Listens: c.listens(n)}
 		stopped := func(ctx context.Context) error { return cmp.Or(c.exitError(ctx, n), c.RuntimeFailure()) }
 		if c.isCutOffFromClients(n) {
+			traits.NoteStart(c.sys, n.id)
 			time.Sleep(traits.UnseenStartTime)
 			return stopped(ctx)
 		}

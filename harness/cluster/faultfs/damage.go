@@ -173,6 +173,17 @@ func (d *Disk) Forget() error {
 	return os.RemoveAll(d.path(savedDir))
 }
 
+// Wipe deletes the program's data for good. The program must be stopped.
+func (d *Disk) Wipe() error {
+	if err := d.Forget(); err != nil {
+		return err
+	}
+	if err := d.PutBack(); err != nil {
+		return err
+	}
+	return d.Forget()
+}
+
 // emptyLike creates an empty directory at path, with the same owner and permissions as "other".
 func emptyLike(path string, other os.FileInfo) error {
 	stat := other.Sys().(*syscall.Stat_t)

@@ -39,10 +39,9 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 		"choose --runtime docker")
 	offerDisks(o, disks)
 	o[cluster.CanTellInvariants] = errors.New("the internal state of a real node is not visible")
-	o[cluster.CanTellStatus] = requireInterface[cluster.LeaderView](sys, "cannot tell who leads")
-	o[cluster.CanChangeMembers] = requireInterface[cluster.Membership](sys,
-		"has no members that can be added and removed")
-	o[cluster.CanTransfer] = requireInterface[cluster.LeaderTransfer](sys, "has no leader that can hand over")
+	_, o[cluster.CanTellStatus] = systemFor[cluster.LeaderView](sys, cluster.CanTellStatus, "cannot tell who leads")
+	_, o[cluster.CanChangeMembers] = membershipOf(sys)
+	_, o[cluster.CanTransfer] = leaderTransferOf(sys)
 	for _, can := range []cluster.Capability{cluster.CanChangeMembers, cluster.CanTransfer} {
 		if o[can] == nil { // both capabilities also require finding the leader
 			o[can] = o[cluster.CanTellStatus]
@@ -51,11 +50,25 @@ func Offers(sys cluster.System, disks bool) cluster.Offers {
 	return o
 }
 
-func requireInterface[T any](sys cluster.System, what string) error {
-	if _, err := cluster.SystemAs[T](sys); err != nil {
-		return fmt.Errorf("the system %s %s", sys.Name(), what)
+// systemFor returns the optional interface T of sys, which provides the capability. If sys has no such interface, the
+// error ends with the given words.
+func systemFor[T any](sys cluster.System, can cluster.Capability, lack string) (none T, _ error) {
+	if restricted, err := cluster.SystemAs[cluster.Restricted](sys); err == nil && restricted.Lacks(can) != nil {
+		return none, restricted.Lacks(can)
 	}
-	return nil
+	t, err := cluster.SystemAs[T](sys)
+	if err != nil {
+		return none, fmt.Errorf("the system %s %s", sys.Name(), lack)
+	}
+	return t, nil
+}
+
+func membershipOf(sys cluster.System) (cluster.Membership, error) {
+	return systemFor[cluster.Membership](sys, cluster.CanChangeMembers, "has no members that can be added and removed")
+}
+
+func leaderTransferOf(sys cluster.System) (cluster.LeaderTransfer, error) {
+	return systemFor[cluster.LeaderTransfer](sys, cluster.CanTransfer, "has no leader that can hand over")
 }
 
 // Equip wraps c to add the optional interfaces cluster.Observer, cluster.Members and cluster.Leadership. Each
@@ -69,10 +82,10 @@ func (s *Shell) Equip(c cluster.Cluster) cluster.Cluster {
 	}
 	o := observer{Cluster: c, shell: s, view: view}
 	c = o
-	if sys, err := cluster.SystemAs[cluster.Membership](s.sys); err == nil {
-		c = members{observer: o.wrap(c), sys: sys}
+	if sys, err := membershipOf(s.sys); err == nil {
+		c = newMembers(o.wrap(c), sys)
 	}
-	if sys, err := cluster.SystemAs[cluster.LeaderTransfer](s.sys); err == nil {
+	if sys, err := leaderTransferOf(s.sys); err == nil {
 		c = leadership{observer: o.wrap(c), sys: sys}
 	}
 	return c

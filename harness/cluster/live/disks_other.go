@@ -24,6 +24,7 @@ type disk struct{}
 func (*disk) Data() string    { panic("live: no disk") }
 func (*disk) Backing() string { panic("live: no disk") }
 func (*disk) Settle() error   { panic("live: no disk") }
+func (*disk) Wipe() error     { panic("live: no disk") }
 
 // NewDisks always fails on this platform.
 func NewDisks(owner.Dir, []history.NodeID) (Disks, error) { return nil, disksAvailable() }

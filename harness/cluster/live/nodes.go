@@ -177,6 +177,7 @@ func ExitLine(lastLines func(count int) string) string {
 func Serves(
 	ctx context.Context, sys cluster.System, at cluster.Node, stopped func(ctx context.Context) error, w Witness,
 ) error {
+	traits.NoteStart(sys, at.ID)
 	err := Poll(ctx, readyTimeout, readyPollInterval, func(ctx context.Context) error {
 		err := sys.Ready(ctx, at)
 		if err != nil {
@@ -231,8 +232,18 @@ func Form(
 	for _, id := range ids {
 		nodes = append(nodes, cluster.Node{ID: id, Ports: addrs[id].Harness, Listens: addrs[id].Listens})
 	}
+
+	// A store may make its last nodes voters some time after they have joined. Until then, it survives fewer faults.
+	var lister cluster.MemberLister
+	if _, err := membershipOf(sys); err == nil {
+		lister, _ = cluster.SystemAs[cluster.MemberLister](sys)
+	}
+
 	err = Poll(ctx, formTimeout, formRetryInterval, func(ctx context.Context) error {
 		err := former.Form(ctx, nodes)
+		if err == nil && lister != nil {
+			err = checkAllVote(ctx, lister, nodes)
+		}
 		if err == nil {
 			return nil
 		}
@@ -279,7 +290,7 @@ func Poll(ctx context.Context, within, every time.Duration, ask func(ctx context
 	began := time.Now()
 	var last error
 	for {
-		once, cancel := context.WithTimeout(ctx, attemptTimeout)
+		once, cancel := traits.WithAttemptTimeout(ctx, attemptTimeout)
 		err := ask(once)
 		cancel()
 		if final, ok := errors.AsType[Final](err); ok || err == nil {

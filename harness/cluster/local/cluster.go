@@ -25,6 +25,7 @@ import (
 type Cluster struct {
 	*live.Shell
 	*live.Clocks
+	sys   cluster.System
 	ids   []history.NodeID
 	nodes map[history.NodeID]*node
 	links map[cluster.Link]*link

@@ -3,6 +3,7 @@ package local
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -55,7 +56,11 @@ func (c *Cluster) closeLogCopies() error {
 	var failed error
 	for _, l := range c.logCopies {
 		close(l.stop)
-		if err := errors.Join(<-l.done, l.masked.Flush(), l.file.Close()); err != nil {
+		err := <-l.done
+		if err == nil && c.secrets.CanLearn() {
+			err = l.copyAgain(c.secrets)
+		}
+		if err := errors.Join(err, l.masked.Flush(), l.file.Close()); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("save %s: %w", filepath.Base(l.original.path), err))
 		}
 	}
@@ -87,4 +92,17 @@ func (l *logCopy) follow() error {
 			}
 		}
 	}
+}
+
+// copyAgain replaces the copy by a new one. A node may log a token before its answer tells us that it is one.
+func (l *logCopy) copyAgain(secrets *redact.Redactor) error {
+	if _, err := l.file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	if err := l.file.Truncate(0); err != nil {
+		return err
+	}
+
+	l.original.offset, l.masked = 0, secrets.NewLogWriter(l.file)
+	return l.original.copyUpTo(l.masked, wholeFile)
 }

@@ -3,6 +3,7 @@ package traits
 import (
 	"time"
 
+	"senkei/harness/cluster"
 	"senkei/history"
 )
 
@@ -43,4 +44,18 @@ type AddressAnnouncer interface{ AnnouncesAddresses() bool }
 // StartOrderer is a system whose nodes start in stages, each once the stage before it is ready.
 type StartOrderer interface {
 	StartOrder([]history.NodeID) [][]history.NodeID
+}
+
+// StartObserver is a system that has work to do after each start of a node, such as unsealing it. It does that work in
+// its method Ready.
+type StartObserver interface {
+	// NoteStart says that the processes of node n may have been started again.
+	NoteStart(n history.NodeID)
+}
+
+// NoteStart tells sys of a start, if it is a [StartObserver].
+func NoteStart(sys cluster.System, n history.NodeID) {
+	if observer, err := cluster.SystemAs[StartObserver](sys); err == nil {
+		observer.NoteStart(n)
+	}
 }

@@ -80,7 +80,9 @@ func (a *attempt) wasSlowToInject() bool {
 }
 
 func (a *attempt) wasSlowToHeal(now time.Duration) bool {
-	if waitsForNodes(a.fault) || errors.Is(a.healErr, cluster.ErrExited) {
+	// A removed member counts towards no majority until it votes again, which other faults can hold up.
+	_, isRemoval := a.fault.(nemesis.Member)
+	if waitsForNodes(a.fault) && !isRemoval || errors.Is(a.healErr, cluster.ErrExited) {
 		return false
 	}
 	return min(a.healed, now)-a.ended > slownessMax

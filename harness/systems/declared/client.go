@@ -209,7 +209,7 @@ func (c *client) connection(q *description.RequestTemplate, at cluster.Node) pro
 	kind, port := q.Protocol(), c.s.d.Port(q)
 	name := kind + " " + at.Ports[port]
 	if c.conns[name] == nil {
-		c.conns[name] = protocol.NewConn(kind, c.s.d.ConnConfig(port, at.Ports[port]))
+		c.conns[name] = protocol.NewConn(kind, c.s.connConfig(c.s.d, at, port))
 	}
 	return c.conns[name]
 }

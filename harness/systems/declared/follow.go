@@ -64,7 +64,7 @@ func (c *client) follow(
 	w := c.s.watches.swap(cursor.Watch, nil)
 	if w == nil || w.Position != position {
 		w.Close()
-		w = protocol.NewWatchConn(c.s.d.ConnConfig(port, position.Address), position)
+		w = protocol.NewWatchConn(c.s.connConfig(c.s.d, at, port), position)
 	}
 	c.watch = w
 	out, err := c.runSteps(ctx, at, op, in)

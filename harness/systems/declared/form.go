@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"senkei/harness/cluster"
+	"senkei/harness/cluster/traits"
 	"senkei/harness/systems/declared/description"
 	"senkei/history"
 )
@@ -18,8 +20,9 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 	s.forming.Lock()
 	defer s.forming.Unlock()
 	s.mu.Lock()
+	s.order = nil
 	for _, n := range nodes {
-		s.nodes[n.ID] = n
+		s.nodes[n.ID], s.order = n, append(s.order, n.ID)
 	}
 	s.mu.Unlock()
 	step := 0
@@ -38,7 +41,18 @@ func (s *System) Form(ctx context.Context, nodes []cluster.Node) error {
 			s.formed = step
 		}
 	}
+	s.isFormed.Store(true)
 	return nil
+}
+
+// allNodes returns the nodes of the cluster, in their order.
+func (s *System) allNodes() (nodes []cluster.Node) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range s.order {
+		nodes = append(nodes, s.nodes[id])
+	}
+	return nodes
 }
 
 // formRequest is one request of a step of the form section.
@@ -54,7 +68,7 @@ func formRequests(steps []description.Forming, nodes []cluster.Node) []formReque
 	for i := range steps {
 		f := &steps[i]
 		for position, to := range nodes {
-			isAsked := f.On.String() == "every" || (position > 0) == (f.On.String() == "others")
+			isAsked := f.Recipients() == "every" || (position > 0) == (f.Recipients() == "others")
 			if isAsked && f.For.String() == "" {
 				all = append(all, formRequest{f, to, ""})
 			}
@@ -72,15 +86,15 @@ func formRequests(steps []description.Forming, nodes []cluster.Node) []formReque
 // to ask, it tries the first node, and falls back to the leader if that attempt fails.
 func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []cluster.Node) error {
 	ask := func(n cluster.Node) error {
-		scope := s.clusterRequestData(n, nodes)
-		scope.Other = string(f.other)
-		if err := s.expectOKWith(ctx, n, &f.RequestTemplate, scope); err != nil {
+		scope := s.clusterRequestData(n)
+		scope.First, scope.Other = string(nodes[0].ID), string(f.other)
+		if err := s.sendStep(ctx, n, f.Forming, scope); err != nil {
 			return fmt.Errorf("%s: %w", n.ID, s.describeCheck(n, &f.RequestTemplate).explainSilence(err, false))
 		}
 		return nil
 	}
 	first := nodes[0]
-	switch f.On.String() {
+	switch f.Recipients() {
 	case "every", "others":
 		return ask(f.to)
 	case "leader":
@@ -102,13 +116,56 @@ func (s *System) sendFormRequest(ctx context.Context, f formRequest, nodes []clu
 	return ask(s.Node(leader))
 }
 
+// slowStepTimeout limits a step that takes values or follows a start. An initialization may take seconds, and its
+// answer comes only once.
+const slowStepTimeout = time.Minute
+
+// sendStep sends a step of form to one node, and keeps the values that its answer gives.
+func (s *System) sendStep(ctx context.Context, at cluster.Node, f *description.Forming, scope description.RequestData) error {
+	if f.Repeats() || len(f.CaptureDefaults()) > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(traits.WithoutAttemptTimeout(ctx), slowStepTimeout)
+		defer cancel()
+	}
+
+	a, err := s.send(ctx, at, &f.RequestTemplate, scope, sendOptions{})
+	if err != nil {
+		return s.d.StoreError(err)
+	}
+	if err := s.requireOK(&f.RequestTemplate, a, scope); err != nil {
+		return err
+	}
+
+	rule := description.FirstMatch(f.Answers, a, scope)
+	if rule == nil || len(rule.Take) == 0 {
+		return nil
+	}
+
+	// The error would quote an answer that holds secrets which are not known yet. And the step has had its effect, so
+	// another attempt would only be refused.
+	for _, t := range rule.Take {
+		if _, ok := rule.Lookup(a, t.Value.String()); !ok {
+			return fmt.Errorf("the answer has no %s to take: %w", t.Value, cluster.ErrPermanent)
+		}
+	}
+	values, err := rule.Capture(a)
+	if err != nil {
+		return s.d.StoreError(err)
+	}
+	s.keepValues(at.ID, values)
+	return nil
+}
+
 // clusterRequestData returns the template data for a request that may name the addresses of the other nodes.
-func (s *System) clusterRequestData(at cluster.Node, nodes []cluster.Node) description.RequestData {
+func (s *System) clusterRequestData(at cluster.Node) description.RequestData {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	scope := s.requestData(at, history.Input{}, description.NewSession(&s.clientIDs), s.launched[at.ID])
-	scope.First = string(nodes[0].ID)
+	scope.First = string(at.ID)
+	if len(s.order) > 0 {
+		scope.First = string(s.order[0])
+	}
 	return scope
 }
 

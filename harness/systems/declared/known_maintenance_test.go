@@ -27,6 +27,9 @@ func TestAnInterruptedRequestOfAKnownStoreDisablesNoLaterOne(t *testing.T) {
 			maintainer := startForMaintenance(t, d)
 
 			for i := range d.Maintenance {
+				if d.Maintenance[i].Value.List != nil { // it is never sent by itself, and each retry follows the list
+					continue
+				}
 				t.Run(d.Maintenance[i].Name.String(), func(t *testing.T) { interruptAtEachStep(t, maintainer, &d.Maintenance[i]) })
 			}
 		})

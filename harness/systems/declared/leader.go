@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net"
+	"net/url"
 	"strconv"
 
 	"senkei/harness/cluster"
@@ -199,6 +200,9 @@ func (s *System) resolveName(v any) history.NodeID {
 	}
 	if id, ok := s.names[name]; ok {
 		return id
+	}
+	if u, err := url.Parse(name); err == nil && s.names[u.Host] != "" {
+		return s.names[u.Host]
 	}
 	if _, ok := s.nodes[history.NodeID(name)]; ok {
 		return history.NodeID(name)

@@ -64,6 +64,14 @@ func newValueMasker(redactor *redact.Redactor, secrets redact.Set, public []stri
 	}
 }
 
+// learn adds a secret that has come up during the run.
+func (m *valueMasker) learn(secret redact.Setting) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.secrets.Insert(strings.ToUpper(secret.Name), secret.Value)
+	m.redactor = redact.New(m.secrets, m.public...)
+}
+
 // exempt stops masking the secrets that occur in data that a client is about to send, such as the password 123456 among
 // the numbers that a workload writes. The history holds that data anyway.
 func (m *valueMasker) exempt(data string) {

@@ -43,8 +43,8 @@ func (c *client) rawRequest(r protocol.Request) string {
 	}
 	text := exchange.Clip(strings.Join(words, " "))
 	if r.Protocol == "http" || r.Protocol == "grpc" {
-		for _, h := range c.s.d.Clients.Headers {
-			text += headerLine(h.Name.String(), h.Value.String())
+		for _, h := range c.s.commonHeaders(c.s.d, c.at.ID) {
+			text += headerLine(h[0], h[1])
 		}
 	}
 	for _, h := range r.Headers {

@@ -2,6 +2,7 @@ package declared
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -34,8 +35,17 @@ type System struct {
 
 	launched map[history.NodeID]cluster.Endpoint // what each node was started with; guarded by mu
 
-	forming  sync.Mutex                // guards s.formed
-	formed   int                       // number of completed requests of Description.Form, over all roles
+	joins     map[history.NodeID]int    // how often each node was replaced by a new server; guarded by mu
+	memberIDs map[history.NodeID]string // from the latest list of members that had each node; guarded by mu
+
+	forming    sync.Mutex // guards s.formed
+	formed     int        // number of completed requests of Description.Form, over all roles
+	isFormed   atomic.Bool
+	order      []history.NodeID  // the nodes that Form was given; guarded by mu
+	formValues map[string]string // see [description.Description.FormValues]
+	taken      takenValues
+	starts     startLog
+
 	dataDirs map[history.NodeID]string // known only if the nodes report assertions
 
 	likelyLeader atomic.Pointer[history.NodeID] // the node to ask first after a refusal; see not_leader.go
@@ -69,17 +79,21 @@ var (
 func New(d *Description, o Options) cluster.System {
 	secrets, public := d.SecretValues()
 	s := &System{
-		d:         d,
-		o:         o,
-		nodes:     map[history.NodeID]cluster.Node{},
-		names:     map[string]history.NodeID{},
-		launched:  map[history.NodeID]cluster.Endpoint{},
-		dataDirs:  map[history.NodeID]string{},
-		programs:  program.NewPool(),
-		watches:   watchPool{idle: map[uint64]*protocol.WatchConn{}, clients: map[*client]bool{}},
-		values:    newValueMasker(d.Secrets(), secrets, public),
-		registers: newRegisterTracker(d),
-		stderr:    program.NewStderrLog(o.Said),
+		d:          d,
+		o:          o,
+		nodes:      map[history.NodeID]cluster.Node{},
+		names:      map[string]history.NodeID{},
+		launched:   map[history.NodeID]cluster.Endpoint{},
+		joins:      map[history.NodeID]int{},
+		memberIDs:  map[history.NodeID]string{},
+		formValues: d.FormValues(),
+		starts:     startLog{pending: map[history.NodeID]*pendingStart{}, held: map[history.NodeID]bool{}},
+		dataDirs:   map[history.NodeID]string{},
+		programs:   program.NewPool(),
+		watches:    watchPool{idle: map[uint64]*protocol.WatchConn{}, clients: map[*client]bool{}},
+		values:     newValueMasker(d.Secrets(), secrets, public),
+		registers:  newRegisterTracker(d),
+		stderr:     program.NewStderrLog(o.Said),
 		checks: assertions.Tally{
 			FailPattern: d.Logs.FailPattern, IsAllowed: d.Logs.Allows, Mask: d.Redact, Logs: d.LogChecks(),
 		},
@@ -127,7 +141,9 @@ func (s *System) Launch(e cluster.Endpoint) cluster.Launch {
 			s.names[address] = id
 		}
 	}
-	l := s.d.Launch(e, s.o.LaunchOptions())
+	options := s.o.LaunchOptions()
+	options.Incarnation = s.joins[e.ID] + 1
+	l := s.d.Launch(e, options)
 	if l.Err != nil {
 		return l
 	}
@@ -138,7 +154,8 @@ func (s *System) Launch(e cluster.Endpoint) cluster.Launch {
 	return l
 }
 
-// Ready returns nil if the node passes all of the description's readiness checks.
+// Ready returns nil if the node passes all of the description's readiness checks, and has had the steps that follow its
+// latest start.
 func (s *System) Ready(ctx context.Context, at cluster.Node) error {
 	s.mu.Lock()
 	s.nodes[at.ID] = at
@@ -150,7 +167,7 @@ func (s *System) Ready(ctx context.Context, at cluster.Node) error {
 		}
 	}
 	s.readiness.recordSuccess(at.ID)
-	return nil
+	return s.finishStart(ctx, at)
 }
 
 // Times returns the timing settings from the description, such as how long a fault lasts and when a client
@@ -207,12 +224,7 @@ func withStarterOf(wrapped, wrapper cluster.Client) cluster.Client {
 // ExpectOK sends q once, and returns nil if q's rules classify the response as ok. If q has no rules, a
 // response is ok unless it is a server error or has an HTTP status of 300 or above.
 func (s *System) ExpectOK(ctx context.Context, at cluster.Node, q *description.RequestTemplate) error {
-	return s.expectOKWith(ctx, at, q, s.templateData(at, history.Input{}))
-}
-
-func (s *System) expectOKWith(
-	ctx context.Context, at cluster.Node, q *description.RequestTemplate, scope description.RequestData,
-) error {
+	scope := s.templateData(at, history.Input{})
 	a, err := s.send(ctx, at, q, scope, sendOptions{})
 	if err != nil {
 		return s.d.StoreError(err)
@@ -281,7 +293,7 @@ func (s *System) send(
 	kept, _ := s.pollConnections.LoadAndDelete(key)
 	conn, ok := kept.(protocol.Conn)
 	if !ok {
-		config := d.ConnConfig(d.Port(q), at.Ports[d.Port(q)])
+		config := s.connConfig(d, at, d.Port(q))
 		if o.user != "" {
 			config.Login.User, config.Login.Password = o.user, o.password
 		}
@@ -302,11 +314,16 @@ func (s *System) templateData(at cluster.Node, in history.Input) description.Req
 	return s.requestData(at, in, description.NewSession(&s.clientIDs), cluster.Endpoint{})
 }
 
-// requestData is like [description.NewRequestData], and adds the number of nodes.
+// requestData is like [description.NewRequestData], and adds the number of nodes and the values of form.
 func (s *System) requestData(
 	at cluster.Node, in history.Input, session *description.Session, launch cluster.Endpoint,
 ) description.RequestData {
 	a := description.NewRequestData(at, in, session, launch)
+	if len(s.formValues) > 0 {
+		maps.Copy(a.Taken, s.formValues)
+		s.taken.copyTo(a.Taken, at.ID)
+	}
+
 	a.Size = s.size
 	if len(s.d.Roles) > 0 {
 		role, _ := s.d.Roles.Get(s.d.RoleOf(at.ID))

@@ -23,6 +23,7 @@ import (
 type simulatedCluster struct {
 	*live.Shell
 	world   *world.World
+	sys     cluster.System
 	ids     []history.NodeID
 	nodes   map[history.NodeID]*node
 	disks   live.Disks // nil if the nodes use ordinary directories
@@ -49,9 +50,8 @@ var _ interface {
 	cluster.Logger
 	cluster.LogWatcher
 	cluster.FileReader
-	live.Machines
+	live.Installer
 	live.Silencer
-	live.Witness
 } = (*simulatedCluster)(nil)
 
 func (c *simulatedCluster) Nodes() []history.NodeID { return slices.Clone(c.ids) }

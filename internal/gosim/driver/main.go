@@ -120,6 +120,7 @@ func run(
 		return job.Outcome{}, err
 	}
 	outcome := job.Outcome{Digest: c.world.Digest(), Stacks: c.secrets.Text(rt.stacks), Misaddressed: c.isMisaddressed}
+	outcome.Secrets = c.secrets.Learned()
 	if !sys.IsReference() {
 		outcome.FixedPort = c.fixedPort(sys.Description)
 	}

@@ -30,6 +30,7 @@ type node struct {
 	id         history.NodeID
 	host       *world.Host
 	ports      cluster.Ports
+	endpoint   cluster.Endpoint // of its first start
 	programs   []*nodeProgram
 	awaitReady func(context.Context) error
 	secrets    *redact.Redactor

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"math"
 	"net"
-	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
@@ -56,7 +54,7 @@ func (r *runtime) Start(
 	if err != nil {
 		return nil, err
 	}
-	c := &simulatedCluster{world: w, ids: ids, nodes: map[history.NodeID]*node{}, secrets: traits.SecretsOf(sys)}
+	c := &simulatedCluster{world: w, sys: sys, ids: ids, nodes: map[history.NodeID]*node{}, secrets: traits.SecretsOf(sys)}
 	r.cluster = c
 	go func() {
 		select {
@@ -122,6 +120,7 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		n := &node{id: id, host: host, ports: peers[id], secrets: c.secrets}
 		n.awaitReady = func(ctx context.Context) error {
 			if n.isCutOffFromClients {
+				traits.NoteStart(sys, id)
 				time.Sleep(traits.UnseenStartTime)
 				return n.exitError(ctx)
 			}
@@ -130,10 +129,9 @@ func (c *simulatedCluster) addNodes(sys cluster.System, faultyDisks bool) (map[h
 		c.nodes[id] = n
 	}
 	for _, id := range c.ids {
-		launch := sys.Launch(cluster.Endpoint{
-			ID: id, Nodes: c.ids, Listen: peers[id], Peers: peers, DataDir: world.NodeDir,
-		})
-		if err := c.prepare(c.nodes[id], launch); err != nil {
+		n := c.nodes[id]
+		n.endpoint = cluster.Endpoint{ID: id, Nodes: c.ids, Listen: peers[id], Peers: peers, DataDir: world.NodeDir}
+		if err := c.prepare(n, sys.Launch(n.endpoint)); err != nil {
 			return nil, fmt.Errorf("prepare %s: %w", id, err)
 		}
 	}
@@ -157,18 +155,31 @@ func (c *simulatedCluster) prepare(n *node, launch cluster.Launch) error {
 	for _, p := range launch.Processes {
 		n.programs = append(n.programs, &nodeProgram{Process: p})
 	}
-	root, err := os.OpenRoot(n.host.Dir())
-	if err != nil {
+	return c.disks.WriteFiles(n.id, n.host.Dir(), launch.Files)
+}
+
+// Reinstall implements [live.Installer].
+func (c *simulatedCluster) Reinstall(_ context.Context, id history.NodeID, members []history.NodeID, wipe bool) error {
+	n := c.nodes[id]
+	e := n.endpoint
+	e.Members = members
+	launch := c.sys.Launch(e)
+	if err := launch.Validate(); err != nil {
 		return err
 	}
-	defer root.Close()
-	for name, content := range launch.Files {
-		if err := errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.WriteFile(name, []byte(content), 0o644)); err != nil {
-			return fmt.Errorf("write its files: %w", err)
+	for i, p := range launch.Processes {
+		n.programs[i].Process = p
+	}
+
+	// The disk's work gets a random stream of its own; see [node.start].
+	done := make(chan error)
+	go func() {
+		var err error
+		if wipe {
+			err = c.disks.Wipe(id, n.host.Dir())
+			n.host.ForgetFiles()
 		}
-	}
-	if disk := c.disks[n.id]; disk != nil {
-		return disk.Settle()
-	}
-	return nil
+		done <- errors.Join(err, c.disks.WriteFiles(id, n.host.Dir(), launch.Files))
+	}()
+	return <-done
 }

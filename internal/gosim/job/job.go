@@ -11,6 +11,7 @@ import (
 	"senkei/harness/record"
 	"senkei/harness/record/nodedata"
 	"senkei/harness/runner"
+	"senkei/internal/base/redact"
 	"senkei/internal/gosim/trace"
 	"senkei/internal/run/systems"
 	"senkei/nemesis"
@@ -124,6 +125,8 @@ type Outcome struct {
 	Err string `json:"error,omitempty"`
 	// Data holds the nodes' data directories, which lie in the scratch directory.
 	Data nodedata.Dirs `json:"data,omitempty"`
+	// Secrets holds those that the store has issued during the run. The copy of Data must leave them out too.
+	Secrets []redact.Setting `json:"secrets,omitempty"`
 	// DiskFull is set if Err is due to a full disk of this machine.
 	DiskFull bool `json:"disk_full,omitempty"`
 	// Misaddressed is set if the cluster did not start, and Err blames an address that a program used.

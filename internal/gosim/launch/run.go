@@ -291,6 +291,7 @@ func (b *Build) drive(ctx context.Context, j job.Job, dir harness.Dir, observe f
 			return driven{}, err
 		}
 	}
+	b.system.Secrets().Learn(outcome.Secrets...)
 	b.saveData(outcome.Data, dir)
 	cpu := command.ProcessState.UserTime() + command.ProcessState.SystemTime()
 	return driven{Outcome: *outcome, cpu: cpu, busiest: busiest}, nil

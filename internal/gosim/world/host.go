@@ -88,6 +88,14 @@ func (h *Host) IP() netip.Addr { return h.ip }
 // Dir returns the real path of the host's directory; see [NodeDir].
 func (h *Host) Dir() string { return h.dir }
 
+// ForgetFiles must be called after the host's files have been deleted from outside. New files may get their inodes.
+func (h *Host) ForgetFiles() {
+	clear(h.modified)
+	if h.disk != nil {
+		h.disk.namesVersion++
+	}
+}
+
 // Log returns what the host's processes have written so far. The caller must not change it.
 func (h *Host) Log() []LogLine { return h.log }
 

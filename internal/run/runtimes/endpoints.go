@@ -52,17 +52,18 @@ func nodesOf(sys cluster.System) ([]cluster.Node, error) {
 }
 
 // Offers returns the runtime's capabilities. The runtime cannot inject faults. It can read files on this
-// machine, and it can report which node is the leader if sys supports that.
+// machine, and it can do what takes only requests to the store, such as finding the leader.
 func (endpointsRuntime) Offers(sys cluster.System) cluster.Offers {
 	offers := live.Offers(sys, false)
-	leaderView := offers[cluster.CanTellStatus]
 	notOurs := errors.New("the nodes were not started by Senkei; define the commands of a fault under faults: in " +
 		"the description")
+	byRequest := []cluster.Capability{cluster.CanTellStatus, cluster.CanChangeMembers, cluster.CanTransfer}
 	for can := range offers {
-		offers[can] = notOurs
+		if !slices.Contains(byRequest, can) {
+			offers[can] = notOurs
+		}
 	}
 	_, offers[cluster.CanStart] = nodesOf(sys)
-	offers[cluster.CanTellStatus] = leaderView
 	offers[cluster.CanReadFiles] = nil
 	return offers
 }

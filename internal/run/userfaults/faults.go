@@ -7,10 +7,12 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/harness/cluster/live"
 	"senkei/harness/cluster/owner"
+	"senkei/harness/cluster/traits"
 	"senkei/history"
 )
 
@@ -40,13 +42,14 @@ func (r faultRuntime) Start(
 		return c, err
 	}
 	return &commander{
-		Cluster: c, source: source, runner: newRunner(sys), run: r.run, faults: map[string]*faultState{},
+		Cluster: c, sys: sys, source: source, runner: newRunner(sys), run: r.run, faults: map[string]*faultState{},
 	}, nil
 }
 
 // commander implements cluster.Commander.
 type commander struct {
 	cluster.Cluster
+	sys    cluster.System
 	source cluster.FaultSource
 	runner runner
 	run    string
@@ -174,7 +177,28 @@ func (c *commander) HealDefined(ctx context.Context, fault string, nodes []histo
 			failures = append(failures, failure)
 		}
 	}
-	return errors.Join(failures...)
+	if err := errors.Join(failures...); err != nil {
+		return err
+	}
+	return live.SideBySide(nodes, func(n history.NodeID) error { return c.finishStart(ctx, fault, n) })
+}
+
+// startTimeout limits the wait for a node that a fault has restarted, and startPollInterval is the pause between looks.
+const startTimeout, startPollInterval = 3 * time.Minute, 50 * time.Millisecond
+
+// finishStart lets the system do its work after a start, if the fault has restarted node n.
+func (c *commander) finishStart(ctx context.Context, fault string, n history.NodeID) error {
+	commands, err := c.source.FaultCommands(fault, n)
+	if err != nil || !commands.AwaitsStart {
+		return nil // after an error, nothing was injected on n
+	}
+	prober, err := cluster.As[cluster.Prober](c.Cluster)
+	if err != nil {
+		return err
+	}
+
+	traits.NoteStart(c.sys, n)
+	return live.Poll(ctx, startTimeout, startPollInterval, func(ctx context.Context) error { return prober.Ready(ctx, n) })
 }
 
 // heal runs the heal commands of the given entries concurrently, and returns the result of each. If a command

@@ -244,6 +244,18 @@ var _ traits.VersionWarner = System{}
 // VersionWarnings hides those of the wrapped system. They are about its processes, which the services replace.
 func (System) VersionWarnings() []string { return nil }
 
+// Lacks implements [cluster.Restricted].
+func (s System) Lacks(can cluster.Capability) error {
+	if can == cluster.CanChangeMembers && cluster.JoinOrderOf(s.System) != cluster.KeepsRunning {
+		return errors.New("the service of a compose file cannot start as a new server, which `join` asks for")
+	}
+	restricted, err := cluster.SystemAs[cluster.Restricted](s.System)
+	if err != nil {
+		return nil
+	}
+	return restricted.Lacks(can)
+}
+
 // Roles implements cluster.RoleView.
 func (s System) Roles() cluster.Roles { return s.Layout.Roles }
 

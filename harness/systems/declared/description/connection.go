@@ -11,9 +11,9 @@ import (
 )
 
 // ConnConfig returns the settings for a client's connection to address. port is the description's name for the
-// port, such as "client".
+// port, such as "client". The result lacks the headers; see [Description.CommonHeaders].
 func (d *Description) ConnConfig(port, address string) protocol.Config {
-	c := protocol.Config{
+	return protocol.Config{
 		Address: address,
 		Login: protocol.Credentials{
 			User: d.Clients.User.text, Password: d.Clients.Password.text, Database: d.Clients.Database.text,
@@ -22,10 +22,6 @@ func (d *Description) ConnConfig(port, address string) protocol.Config {
 		Signer:  d.Clients.SigV4.signer(),
 		Schemas: d.grpc,
 	}
-	for _, h := range d.Clients.Headers {
-		c.Headers = append(c.Headers, [2]string{h.Name.text, h.Value.text})
-	}
-	return c
 }
 
 // loadProto reads the description's .proto files.

@@ -136,7 +136,7 @@ type Rule struct {
 	As       Scalar          `yaml:"as" doc:"how the value is encoded. json: the value itself. text: a string that holds the value as JSON. string: a string that is the value. base64: such a string in base64. any: JSON, and any other content is a value that nobody wrote. text-or-any, string-or-any, base64-or-any: the same for those encodings" words:"json text string base64 any text-or-any string-or-any base64-or-any"`
 	Each     Text            `yaml:"each" doc:"a template that builds the JSON text of a value from the field at that path, or from each match if value has a *"`
 	Revision Scalar          `yaml:"revision" doc:"the path of the revision that the key has now"`
-	Take     Ordered[Scalar] `yaml:"take" doc:"paths of values that later steps get as {{.Taken.NAME}}"`
+	Take     Ordered[Scalar] `yaml:"take" doc:"paths of values that later steps get as {{.Taken.NAME}}; those of form last for the run"`
 }
 
 // Operation describes the requests for one function: a single RequestTemplate, or a sequence of Steps.
@@ -149,13 +149,6 @@ type Operation struct {
 // Object describes the operations on one kind of object, such as a register. Its keys are function names,
 // such as read and write.
 type Object = Ordered[Operation]
-
-// Forming describes a request that is sent at start-up to join the nodes into a cluster.
-type Forming struct {
-	RequestTemplate `yaml:",inline"`
-	On              Scalar `yaml:"on" doc:"the nodes to ask: the first, every one, the others (all but the first), or the leader; if absent, the first and, if that refuses, the leader" words:"first every others leader"`
-	For             Scalar `yaml:"for" doc:"send the request once for each other node, which templates get as {{.Other}}" words:"others"`
-}
 
 // Leader describes how to ask a node for the current leader.
 type Leader struct {
@@ -191,11 +184,11 @@ type Clients struct {
 	Database Scalar `yaml:"database" doc:"of SQL"`
 	Answers  []Rule `yaml:"answers" doc:"rules that follow those of each operation"`
 
-	Headers   Ordered[Scalar] `yaml:"headers" doc:"of every request over HTTP or gRPC, such as Authorization"`
-	TLS       *TLS            `yaml:"tls" doc:"encrypt HTTP and gRPC; {} trusts this machine's certificate authorities"`
-	SigV4     *SigV4          `yaml:"sigv4" doc:"sign every HTTP request with AWS Signature Version 4"`
-	Proto     []Scalar        `yaml:"proto" doc:"the .proto files of the gRPC services; without any, the server is asked by reflection"`
-	ProtoPath []Scalar        `yaml:"proto-path" doc:"folders in which their imports are found"`
+	Headers   Ordered[Text] `yaml:"headers" doc:"of every request over HTTP or gRPC, such as Authorization; a value may use {{.Taken.NAME}} from form"`
+	TLS       *TLS          `yaml:"tls" doc:"encrypt HTTP and gRPC; {} trusts this machine's certificate authorities"`
+	SigV4     *SigV4        `yaml:"sigv4" doc:"sign every HTTP request with AWS Signature Version 4"`
+	Proto     []Scalar      `yaml:"proto" doc:"the .proto files of the gRPC services; without any, the server is asked by reflection"`
+	ProtoPath []Scalar      `yaml:"proto-path" doc:"folders in which their imports are found"`
 }
 
 // Promised returns the system's guarantee as a phrase, such as "promises to be linearizable".

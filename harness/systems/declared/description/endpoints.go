@@ -264,8 +264,11 @@ func (d *Description) allRequests() []*RequestTemplate {
 		all = append(all, &d.Replicas.RequestTemplate)
 	}
 	for _, m := range d.Maintenance {
-		for _, step := range slices.Concat(m.Value.Requests(), m.Value.Undo.Requests()) {
+		for _, step := range slices.Concat(m.Value.Requests(), m.Value.Undo.Requests(), m.Value.Promote.Requests()) {
 			all = append(all, &step.RequestTemplate)
+		}
+		if m.Value.List != nil {
+			all = append(all, &m.Value.List.RequestTemplate)
 		}
 	}
 	for _, o := range d.Objects {
@@ -280,13 +283,14 @@ func (d *Description) allRequests() []*RequestTemplate {
 // already running, Senkei adds a prefix to its keys to stay clear of other people's data. An operation that
 // ignores its key would bypass that protection.
 func (d *Description) checkKeysAreUsed() error {
+	taken := d.FormValues()
 	for _, o := range d.Objects {
 		if history.Object(o.Name.text) == history.OnIDs {
 			continue // no key is needed: generated IDs must be unique regardless of existing data
 		}
 		for i := range o.Value {
 			f, op := o.Value[i].Name, &o.Value[i].Value
-			if reflect.DeepEqual(op.sampleRequests(f.text, "a"), op.sampleRequests(f.text, "b")) {
+			if reflect.DeepEqual(op.sampleRequests(f.text, "a", taken), op.sampleRequests(f.text, "b", taken)) {
 				return f.errorf("%s %s does not use its key, so it would touch what the running cluster already "+
 					"holds: put {{.Key}} into its request", o.Name, f)
 			}
@@ -297,7 +301,7 @@ func (d *Description) checkKeysAreUsed() error {
 
 // sampleRequests returns the requests that the operation would send for the function f and the given key, with made-up
 // values.
-func (o *Operation) sampleRequests(f, key string) []protocol.Request {
+func (o *Operation) sampleRequests(f, key string, taken map[string]string) []protocol.Request {
 	in := history.Input{F: history.Func(f), Key: key, Value: "1", Expect: "2"}
 	switch in.F {
 	case history.Txn:
@@ -307,7 +311,7 @@ func (o *Operation) sampleRequests(f, key string) []protocol.Request {
 	case history.Range:
 		in.Value = changes.Query{Prefix: key, Revision: 1}.Value()
 	}
-	scope := operationData("n1", in)
+	scope := operationData("n1", in).with(taken)
 	var all []protocol.Request
 	for _, q := range o.Requests() {
 		r, _ := q.Fill(scope) // checkObjects has reported any error

@@ -96,6 +96,7 @@ func (d *Description) FillCommand(command []Text, t CommandData) ([]string, erro
 // FaultCommands expands the commands of f for the node t.
 func (d *Description) FaultCommands(f Fault, t CommandData) (c cluster.FaultCommands, err error) {
 	c.Dir = d.folder
+	c.AwaitsStart = f.Effect.text == string(nemesis.Crashes) && d.ForNode(history.NodeID(t.ID)).RepeatsSteps()
 	if f.Shows.Regexp != nil {
 		c.Shows = f.Shows.String()
 	}

@@ -18,6 +18,8 @@ type LaunchOptions struct {
 	Binaries  map[string]string // executables by process name, which override the description's image or binary
 	Versions  map[string]string // by process name, such as "3.7.1"; see [Description.VersionArgs]
 	Processes bool              // a process that offers both a local binary and an image starts from the binary
+
+	Incarnation int // of the node that is launched; see [launchData.Incarnation]
 }
 
 // Launch expands the process templates for the node at e. The result may hold only an error.
@@ -46,6 +48,7 @@ func (d *Description) launch(e cluster.Endpoint, o LaunchOptions) (cluster.Launc
 	}
 	for _, p := range d.Processes {
 		s := d.launchData(e).forProcess(p, o.Versions)
+		s.incarnation = o.Incarnation
 		process, err := d.process(p.Name.text, &p.Value, s, o)
 		if err != nil {
 			return l, withPosition(err, p.Name.position)

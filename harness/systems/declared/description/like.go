@@ -148,6 +148,7 @@ func decodeWithBase(body ast.Node, set map[string]string, d *Description) error 
 //   - "nodes", "ports", "processes", "ready", "quorum" and "endpoints", if d has roles.
 //   - "maintenance", if d has roles or endpoints. Nobody expects a test to compact a running cluster.
 //   - Maintenance with an undo, if d has "clients" or "ready". Only the base's rules know the answers while it lasts.
+//   - Maintenance with "join", if d does not start the base's processes. Only those know how to join.
 //   - "choices", if d does not start the base's processes.
 //   - An entry of "maintenance" or "choices" whose name d uses for a fault or a variable.
 func (d *Description) inherit(base *Description) {
@@ -164,13 +165,13 @@ func (d *Description) inherit(base *Description) {
 	}
 	isOtherCluster := len(d.Roles) > 0 || d.IsRunning()
 	hasOwnRules := len(d.Ready) > 0 || !reflect.ValueOf(d.Clients).IsZero()
+	hasOtherProcesses := isOtherCluster || len(d.Processes) > 0 || d.Compose != nil
 	base.Maintenance = slices.DeleteFunc(base.Maintenance, func(m Entry[Maintenance]) bool {
-		if hasOwnRules && m.Value.Undo != nil {
+		if hasOwnRules && m.Value.Undo != nil || hasOtherProcesses && m.Value.Join.text != "" {
 			return true
 		}
 		return isOtherCluster || slices.Contains(d.Faults.Names(), m.Name.text)
 	})
-	hasOtherProcesses := isOtherCluster || len(d.Processes) > 0 || d.Compose != nil
 	base.Choices = slices.DeleteFunc(base.Choices, func(c Entry[[]Scalar]) bool {
 		return hasOtherProcesses || slices.Contains(d.Vars.Names(), c.Name.text)
 	})

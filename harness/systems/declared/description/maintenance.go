@@ -15,6 +15,12 @@ type Maintenance struct {
 	Undo      *Procedure `yaml:"undo" doc:"the request that reverses it, such as adding a removed member again; it is repeated until it succeeds"`
 	User      Scalar     `yaml:"user" doc:"the login for its SQL, Redis or NATS requests, if not that of the clients"`
 	Password  Scalar     `yaml:"password" doc:"the password of that user"`
+
+	// See members.go.
+	List    *MemberList `yaml:"list" doc:"for member: how to ask a node who the members are, and who votes; the request then carries out the built-in fault"`
+	Promote *Procedure  `yaml:"promote" doc:"for member: the request that makes an added learner a voter; it is repeated until list shows the vote"`
+	Join    Scalar      `yaml:"join" doc:"for member: a removed node returns as a new server with an empty disk, which starts before or after undo adds it; if absent, it keeps running" words:"start-then-add add-then-start"`
+	To      Scalar      `yaml:"to" doc:"for transfer: the target leads afterwards; the request then carries out the built-in fault" words:"target"`
 }
 
 // Procedure holds the requests of a [Maintenance]: a single one, or a sequence of Steps.
@@ -47,8 +53,9 @@ func (d *Description) MaintenanceDefinitions() []nemesis.Definition {
 		all = append(all, nemesis.Definition{
 			Name:        m.Name.text,
 			Targets:     nemesis.Spec(m.Value.Targets.text),
-			Momentary:   m.Value.Undo == nil,
+			Momentary:   m.Value.Undo == nil && m.Value.List == nil,
 			Maintenance: true,
+			BuiltIn:     m.Value.isBuiltIn(),
 		})
 	}
 	return all
@@ -61,10 +68,13 @@ func (d *Description) checkMaintenance() error {
 			return name.errorf("%s is also one of the faults: give it another name", name)
 		}
 		// Of the built-in kinds, only these two are requests to the store.
-		if _, err := nemesis.Kinds().Named(name.text); err == nil && name.text != "member" && name.text != "transfer" {
+		if _, err := nemesis.Kinds().Named(name.text); err == nil && name.text != MemberRequest && name.text != TransferRequest {
 			return name.errorf("%s is a built-in fault: give the request another name", name)
 		}
-		err := cmp.Or(checkFaultName(name), checkTargets(m.Targets), d.checkProcedure(name, &m.Procedure))
+		err := cmp.Or(checkFaultName(name), checkTargets(m.Targets))
+		if err == nil {
+			err = cmp.Or(d.checkMemberFields(name, &m), d.checkProcedure(name, &m.Procedure))
+		}
 		if err == nil && m.Undo != nil {
 			err = d.checkProcedure(name, m.Undo)
 		}

@@ -14,7 +14,8 @@ import (
 )
 
 // This file handles secrets, which must never appear in Senkei's output or in the files that a run saves. A secret is a
-// value that a variable takes from the environment, or a credential that credentials.go finds.
+// value that a variable takes from the environment, a credential that credentials.go finds, or a value that a step of form
+// takes from the store.
 
 // secretPrefix marks a value that is to be read from the environment.
 const secretPrefix = redact.ReferencePrefix
@@ -35,6 +36,7 @@ type secrets struct {
 	sources     []string         // the environment variables to which variables refer
 	variables   []string         // the variables that hold a secret
 	missing     []error          // one for each required environment variable that is empty
+	areTaken    bool             // the steps of form take further secrets from the store
 }
 
 // resolve replaces each value of the form env:NAME in vars with the value of that environment variable, and
@@ -92,7 +94,11 @@ func (s *secrets) addFromVariable(name string, setting redact.Setting) {
 
 // update makes the Redactor mask the present values. While a description is read, there is no Redactor yet.
 func (s *secrets) update() {
-	s.Redactor = redact.New(s.values, s.public...).WithLogPatterns(s.logPatterns)
+	newRedactor := redact.New
+	if s.areTaken {
+		newRedactor = redact.NewLearning
+	}
+	s.Redactor = newRedactor(s.values, s.public...).WithLogPatterns(s.logPatterns)
 }
 
 // settleSecrets completes the secrets once d has been decoded, and masks them in the sentences that a run stores.
@@ -107,6 +113,7 @@ func (d *Description) settleSecrets() {
 	if d.hasCommands() {
 		s.addInheritedCredentials()
 	}
+	s.areTaken = len(d.FormValues()) > 0
 	s.update()
 
 	d.About.text, d.Promise.Note.text = d.Redact(d.About.text), d.Redact(d.Promise.Note.text)

@@ -24,6 +24,8 @@ type launchData struct {
 	roles  cluster.Roles
 	usage  *portUsage // nil unless the templates are only being tried
 
+	incarnation int // see Incarnation; 0 stands for 1
+
 	version *string // of the process; "" if it is unknown, and nil if the description does not ask for it
 }
 
@@ -191,6 +193,9 @@ type RequestData struct {
 	First  string // the first node; set only in the sections form and maintenance
 	Other  string // the node that a step of the form section with "for" is sent for
 	Target string // the node that a maintenance request is sent for
+
+	MemberID    string // of Target, as the latest list of members gave it
+	Incarnation string // of Target; see [launchData.Incarnation]
 
 	ports  cluster.Ports    // where this machine reaches Node
 	launch cluster.Endpoint // what Node was started with; set together with First

@@ -15,9 +15,10 @@ import (
 // checks need, so their order matters.
 func (d *Description) validate() error {
 	checks := []func() error{
-		d.checkFields, d.completeNodes, d.checkNames, d.checkNodePorts, d.loadTLS, d.loadProto, d.checkNodes, d.checkLeader,
-		d.checkObjects, d.checkTransactions, d.checkProgram, d.checkWorkload, d.checkEndpoints, d.checkCompose,
-		d.checkFaults, d.checkMaintenance, d.checkLogs, d.checkReplicas, d.checkPackages, d.parseDate,
+		d.checkFields, d.completeNodes, d.checkNames, d.checkNodePorts, d.loadTLS, d.loadProto, d.checkNodes,
+		d.checkForm, d.checkLeader, d.checkObjects, d.checkTransactions, d.checkProgram, d.checkWorkload, d.checkEndpoints,
+		d.checkCompose, d.checkFaults, d.checkMaintenance, d.checkMemberTemplates, d.checkLogs, d.checkReplicas,
+		d.checkPackages, d.parseDate,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {
@@ -37,14 +38,16 @@ func (d *Description) checkNames() error {
 	return checkPorts(d.Ports)
 }
 
-// checkNodes validates how the nodes of each role start and form a cluster.
+// checkNodes validates how the nodes of each role start.
 func (d *Description) checkNodes() error {
 	for _, view := range d.PerRole() {
 		if err := view.checkProcesses(); err != nil {
 			return err
 		}
-		if err := view.checkStartRequests(); err != nil {
-			return err
+		for i := range view.Ready {
+			if err := view.checkYesOrNo(&view.Ready[i]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -65,6 +68,10 @@ func (d *Description) checkProcesses() error {
 		return err
 	}
 	e.ID = e.Nodes[0] // templates often have a branch for the first node
+	if _, err := d.launch(e, LaunchOptions{}); err != nil {
+		return err
+	}
+	e.Members = e.Nodes // and for one that joins later
 	_, err := d.launch(e, LaunchOptions{})
 	return err
 }
@@ -97,27 +104,6 @@ func (d *Description) samplePorts(address string) cluster.Ports {
 		ports[p.Name.text] = address
 	}
 	return ports
-}
-
-// checkStartRequests validates the requests that are sent while a cluster starts: the readiness checks
-// (d.Ready), and the requests that form the cluster (d.Form).
-func (d *Description) checkStartRequests() error {
-	for i := range d.Ready {
-		if err := d.checkYesOrNo(&d.Ready[i]); err != nil {
-			return err
-		}
-	}
-	for i := range d.Form {
-		f := &d.Form[i]
-		if f.On.text == "leader" && (d.Leader == nil || d.Leader.Role.text != d.role) {
-			return f.On.errorf("nothing says which of these nodes leads: write first, or add a line such as " +
-				"leader: {http: GET /status, leader: PATH}")
-		}
-		if err := d.checkYesOrNo(&f.RequestTemplate); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // checkYesOrNo validates a request whose response matters only as success or failure, such as a readiness
@@ -225,8 +211,11 @@ func (d *Description) checkOperation(f Scalar, op *Operation, taken map[string]s
 // for classifying the response.
 //
 // If the request is a later step of an operation, it can use values from the responses to earlier steps, as in
-// {{.Taken.id}}. The keys of taken are the names of those values.
-func (d *Description) checkRequest(q *RequestTemplate, taken map[string]string) error {
+// {{.Taken.id}}. The keys of taken are the names of those values. Every request also has those of form.
+func (d *Description) checkRequest(q *RequestTemplate, earlier map[string]string) error {
+	taken := d.FormValues()
+	maps.Copy(taken, earlier)
+
 	protocol := q.Protocol()
 	if protocol == "" {
 		return q.position().errorf("give the request as exactly one of tcp, http, grpc, redis, nats, postgres, " +
@@ -253,7 +242,7 @@ func (d *Description) checkRequest(q *RequestTemplate, taken map[string]string) 
 	scope.ports = d.samplePorts("10.0.0.1:1000")
 	scope.launch = d.sampleEndpoint()
 	scope.First, scope.Other = string(scope.launch.ID), string(scope.launch.ID)
-	scope.Target = scope.First
+	scope.Target, scope.MemberID, scope.Incarnation = scope.First, "1", "1"
 	sample, err := q.Fill(scope)
 	if err != nil {
 		return err

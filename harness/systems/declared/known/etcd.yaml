@@ -53,8 +53,8 @@ processes:
       - --advertise-client-urls=http://{{.Addr "client" .ID}}
       - --listen-peer-urls=http://{{.Listen "peer"}}
       - --initial-advertise-peer-urls=http://{{.Addr "peer" .ID}}
-      - --initial-cluster={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$n}}=http://{{$.Addr "peer" $n}}{{end}}
-      - --initial-cluster-state=new
+      - --initial-cluster={{range $i, $n := .Members}}{{if $i}},{{end}}{{$n}}=http://{{$.Addr "peer" $n}}{{end}}
+      - --initial-cluster-state={{if .Joining}}existing{{else}}new{{end}}
       - --logger=zap
       - --log-level={{.Vars.level}}
     env:  # not flags, because a version that lacks one of these only warns
@@ -104,6 +104,9 @@ replicas:
     - {status: OK, where: {compact_revision: "-1"}, is: ok}  # never compacted
     # After a compaction, the hash also depends on its revision, on how far it has come, and on etcd's version.
     - {status: [OK, PERMISSION_DENIED], is: info}
+logs:
+  # A member that has been removed is about to stop. It panics if it is asked for its status first (etcd issue 21966).
+  allow: [failed to find local ID in cluster members]
 maintenance:
   compact:
     targets: one
@@ -115,8 +118,27 @@ maintenance:
         body: '{"revision": "{{.Taken.revision}}", "physical": true}'  # answers when it is done
         answers: [{status: 200, is: ok}, {status: 400, match: has been compacted, is: ok}]
   defragment: {http: POST /v3/maintenance/defragment, body: "{}"}
+  member:
+    on: leader
+    http: POST /v3/cluster/member/remove
+    body: '{"ID": "{{.MemberID}}"}'
+    answers: [{status: 200, is: ok}, {status: 404, match: member not found, is: ok}]  # the log has decided both
+    list: {http: POST /v3/cluster/member/list, body: "{}", members: members, name: peerURLs.0, id: ID, learner: {isLearner: "true"}}
+    join: add-then-start  # a removed member cannot return with its data
+    undo:
+      on: leader
+      steps:
+        # There is room for one learner, and an interrupted request learner leaves its own behind.
+        - http: POST /v3/cluster/member/list
+          body: "{}"
+          answers: [{status: 200, match: '"ID": *"(\d+)"[^}]*senkei-learner', is: next, take: {id: match.1}}, {status: 200, is: next}]
+        - http: POST /v3/cluster/member/{{if .Taken.id}}remove{{else}}list{{end}}
+          body: '{ {{- if .Taken.id}}"ID": "{{.Taken.id}}"{{end -}} }'
+        - http: POST /v3/cluster/member/add
+          body: '{"peerURLs": ["http://{{.Announced "peer" .Target}}"], "isLearner": true}'
+    promote: {on: leader, http: POST /v3/cluster/member/promote, body: '{"ID": "{{.MemberID}}"}'}
   transfer:
-    targets: follower
+    to: target
     steps:
       - http: POST /v3/maintenance/status
         body: "{}"
@@ -134,7 +156,7 @@ maintenance:
       - http: POST /v3/kv/put
         body: '{"key": "{{base64 (print "senkei-lease/" .Taken.id)}}", "lease": "{{.Taken.id}}"}'
   learner:
-    # A removed member cannot return with its data, so this adds and removes one that never starts.
+    # Adds and removes a member that never starts.
     targets: one
     steps:
       - http: POST /v3/cluster/member/add
@@ -180,7 +202,9 @@ maintenance:
         - {http: POST /v3/auth/user/delete, body: '{"name": "senkei"}'}
         - {http: POST /v3/auth/role/delete, body: '{"role": "senkei"}'}
 clients:
-  answers: [{status: 400, match: user name is empty, is: fail}]  # during the request auth
+  answers:
+    - {status: 400, match: user name is empty, is: fail}  # during the request auth
+    - {status: [400, 503], match: rpc not supported for learner, is: fail}  # it is refused before it is handled
 objects:
   register:
     read:

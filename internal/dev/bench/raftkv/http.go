@@ -18,15 +18,16 @@ const (
 
 // newHandler returns the HTTP interface. Only the leader serves keys.
 //
-//	GET  /kv/KEY             read a key
-//	PUT  /kv/KEY             write the body
-//	POST /kv/KEY?expect=OLD  write the body if the key holds OLD
-//	GET  /status             the leader and the term, as this server knows them
-//	GET  /hash               the applied index, and the checksum at that index
-//	POST /transfer           hand over the leadership
-//	POST /snapshot           take a snapshot
-//	POST /remove/ID          remove a server
-//	POST /add/ID?address=A   add a voter
+//	GET  /kv/KEY                 read a key
+//	PUT  /kv/KEY                 write the body
+//	POST /kv/KEY?expect=OLD      write the body if the key holds OLD
+//	GET  /status                 the leader and the term, as this server knows them
+//	GET  /hash                   the applied index, and the checksum at that index
+//	GET  /members                the latest configuration that this server knows
+//	POST /transfer/ID?address=A  hand the leadership to a server
+//	POST /snapshot               take a snapshot
+//	POST /remove/ID              remove a server
+//	POST /add/ID?address=A       add a voter
 func newHandler(node *raft.Raft, state *store) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /kv/{key}", propose(node, "get"))
@@ -37,7 +38,13 @@ func newHandler(node *raft.Raft, state *store) http.Handler {
 		reply(w, map[string]any{"leader": leader, "term": currentTerm(node)})
 	})
 	mux.HandleFunc("GET /hash", func(w http.ResponseWriter, _ *http.Request) { reply(w, state.position()) })
-	mux.HandleFunc("POST /transfer", func(w http.ResponseWriter, _ *http.Request) { await(w, node.LeadershipTransfer()) })
+	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
+		reply(w, node.GetConfiguration().Configuration())
+	})
+	mux.HandleFunc("POST /transfer/{id}", func(w http.ResponseWriter, r *http.Request) {
+		address := raft.ServerAddress(r.URL.Query().Get("address"))
+		await(w, node.LeadershipTransferToServer(raft.ServerID(r.PathValue("id")), address))
+	})
 	mux.HandleFunc("POST /snapshot", func(w http.ResponseWriter, _ *http.Request) { await(w, node.Snapshot()) })
 	mux.HandleFunc("POST /remove/{id}", func(w http.ResponseWriter, r *http.Request) {
 		await(w, node.RemoveServer(raft.ServerID(r.PathValue("id")), 0, enqueueTimeout))
@@ -60,7 +67,10 @@ func currentTerm(node *raft.Raft) uint64 {
 
 // await answers when the future has completed.
 func await(w http.ResponseWriter, future raft.Future) {
-	if err := future.Error(); err != nil {
+	switch err := future.Error(); {
+	case errors.Is(err, raft.ErrNotLeader):
+		http.Error(w, err.Error(), http.StatusMisdirectedRequest)
+	case err != nil:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
 }

@@ -27,6 +27,7 @@ var (
 	httpAddr = flag.String("http", "127.0.0.1:8000", "the address on which to serve clients")
 	raftAddr = flag.String("raft", "127.0.0.1:7000", "the address on which to serve peers")
 	peers    = flag.String("peers", "", "all servers, as NAME=ADDRESS with commas between them")
+	join     = flag.Bool("join", false, "wait to be added to a cluster, instead of forming one")
 
 	trailingLogs  = flag.Uint64("trailing-logs", 20, "how many log entries to keep behind a snapshot")
 	fastHeartbeat = flag.Bool("fast-heartbeat", true, "handle heartbeats outside Raft's main loop")
@@ -87,8 +88,10 @@ func startRaft(state *store) (*raft.Raft, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := bootstrap(config, db, snapshots, transport, members); err != nil {
-		return nil, err
+	if !*join {
+		if err := bootstrap(config, db, snapshots, transport, members); err != nil {
+			return nil, err
+		}
 	}
 	return raft.NewRaft(config, state, db, db, snapshots, transport)
 }

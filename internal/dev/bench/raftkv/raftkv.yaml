@@ -14,18 +14,20 @@ processes:
       - -http={{.Listen "client"}}
       - -raft={{.Listen "peer"}}
       - -peers={{range $i, $n := .Nodes}}{{if $i}},{{end}}{{$n}}={{$.Addr "peer" $n}}{{end}}
+      - -join={{.Joining}}
       - -fast-heartbeat={{.Vars.fast_heartbeat}}
       - -trailing-logs={{.Vars.trailing_logs}}
 ready: [{http: GET /status}]
 leader: {http: GET /status, leader: leader, term: term}
 replicas: {http: GET /hash, index: index, hash: hash}
 maintenance:
-  transfer: {http: POST /transfer, targets: leader}
+  transfer: {to: target, on: leader, http: 'POST /transfer/{{.Target}}?address={{.Announced "peer" .Target}}'}
   snapshot: {http: POST /snapshot}
   member:
     http: POST /remove/{{.Target}}
     on: leader
-    targets: one
+    list: {http: GET /members, members: Servers, name: ID, voter: {Suffrage: 0}}
+    join: start-then-add
     undo: {http: 'POST /add/{{.Target}}?address={{.Announced "peer" .Target}}', on: leader}
 # An election takes up to 3 s, and a leader waits up to 10 s before it tries a silent follower again.
 times: {hold: 4s, interval: 4s, recover: 30s}

@@ -25,12 +25,12 @@ type Conn interface {
 
 // Config says where and how a connection is made. Each protocol uses the fields that apply to it.
 type Config struct {
-	Address string        // host:port
-	Login   Credentials   // for Redis, NATS and SQL
-	TLS     *tls.Config   // for HTTP and gRPC; nil for plain text
-	Headers [][2]string   // added to every request over HTTP and gRPC
-	Signer  *sigv4.Signer // for HTTP; nil if requests are not signed
-	Schemas *GRPCSchemas  // for gRPC
+	Address string             // host:port
+	Login   Credentials        // for Redis, NATS and SQL
+	TLS     *tls.Config        // for HTTP and gRPC; nil for plain text
+	Headers func() [][2]string // returns those of every request over HTTP and gRPC; may be nil
+	Signer  *sigv4.Signer      // for HTTP; nil if requests are not signed
+	Schemas *GRPCSchemas       // for gRPC
 }
 
 // NewConn returns a connection in the named protocol, without dialing yet.

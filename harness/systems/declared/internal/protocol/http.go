@@ -28,10 +28,10 @@ const MaxResponseBytes = 16 << 20
 // retries and redirects would not appear in the history.
 type httpConn struct {
 	address string
-	tls     *tls.Config   // nil for plain text
-	http2   bool          // speak HTTP/2 instead of HTTP/1.1
-	headers [][2]string   // added to every request
-	signer  *sigv4.Signer // nil if requests are not signed
+	tls     *tls.Config        // nil for plain text
+	http2   bool               // speak HTTP/2 instead of HTTP/1.1
+	headers func() [][2]string // see Config.Headers
+	signer  *sigv4.Signer      // nil if requests are not signed
 
 	conn   *http.ClientConn // nil if there is none
 	socket *socket
@@ -73,7 +73,10 @@ func (c *httpConn) newRequest(
 	if err != nil {
 		return nil, err
 	}
-	for _, h := range slices.Concat(c.headers, headers) {
+	if c.headers != nil {
+		headers = slices.Concat(c.headers(), headers)
+	}
+	for _, h := range headers {
 		req.Header.Set(h[0], h[1])
 	}
 	if host := req.Header.Get("Host"); host != "" {
