@@ -96,7 +96,7 @@ func (r *run) finish(p Parts) {
 	r.outcome.HeldStarts = heldStarts(c)
 	r.outcome.PeerListsDiffer = peerListsDiffer(c)
 
-	closeErr := r.exemptExits(r.releaseCluster(c))
+	closeErr := r.exemptExits(r.exemptRemovedNodes(r.releaseCluster(c)))
 	r.recordRecovery(closeErr)
 	r.checkExitsForFullDisk()
 	r.noteError(logErr)

@@ -32,7 +32,7 @@ func withHeldStarts(applied nemesis.Schedule, held []cluster.HeldStart) nemesis.
 }
 
 // exemptExits returns closeErr, the error of Cluster.Close, without the exits of the nodes that exited only for want of
-// another role. It notes these instead. It also drops the exits of nodes that a late request has removed.
+// another role. It notes these instead.
 func (r *run) exemptExits(closeErr error) error {
 	all := record.Unjoin(closeErr)
 	rest := slices.Clone(all)
@@ -44,10 +44,6 @@ func (r *run) exemptExits(closeErr error) error {
 
 		// An exit has no time, so one that is not accounted for keeps all those of its node.
 		others := slices.DeleteFunc(slices.Clone(rest), isExit)
-		if slices.Contains(r.lateRemovals, n) { // many stores stop a node that has been removed
-			rest = others
-			continue
-		}
 		if exits := len(rest) - len(others); exits == 0 || exits > exemptExits(r.outcome.HeldStarts, n) {
 			continue
 		}

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"senkei/harness/cluster"
@@ -48,6 +49,25 @@ func (r *run) settleRemovals(ctx context.Context) (isWhole bool, _ error) {
 			textfmt.Enumerate(r.lateRemovals))
 	}
 	return len(r.lateRemovals) == 0, nil
+}
+
+// exemptRemovedNodes returns closeErr, the error of Cluster.Close, without the last exit of each node that a late request
+// has removed. Many stores stop such a node.
+func (r *run) exemptRemovedNodes(closeErr error) error {
+	if len(r.lateRemovals) == 0 {
+		return closeErr
+	}
+
+	all := record.Unjoin(closeErr)
+	for _, n := range r.lateRemovals {
+		for i, err := range slices.Backward(all) {
+			if exit, ok := errors.AsType[cluster.ExitError](err); ok && exit.Node == n {
+				all = slices.Delete(all, i, i+1)
+				break
+			}
+		}
+	}
+	return errors.Join(all...)
 }
 
 // countMemberChanges returns the number of changes that the cluster has seen through, or 0 if it does not tell.

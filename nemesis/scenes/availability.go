@@ -10,6 +10,9 @@ import (
 // Availability is the name of the scene that tests the promise of [nemesis.Profile.MajorityServes].
 const Availability = "restart-follower-lose-leader"
 
+// LeavesBareMajority reports whether the named scene keeps a minority down until the others serve.
+func LeavesBareMajority(scene string) bool { return scene == Availability || scene == memberMajority }
+
 // AvailabilityRunTime returns the time limit of a run that plays [Availability], for a store that has the given time
 // to recover. That is enough for a slow restart and both waits for the majority. Most runs end much sooner.
 func AvailabilityRunTime(recovery time.Duration) time.Duration { return OutageRunTime(3 * recovery) }

@@ -90,7 +90,37 @@ var memberScenes = []scene{
 			}
 		},
 	},
+	{
+		name:     memberMajority,
+		summary:  "a member that has missed its removal and its addition is needed for a majority, and then to lead it",
+		request:  "member",
+		kinds:    []string{"reset", "kill"},
+		nodesMin: 3,
+		restarts: true,
+		steps: func(d *draws, startDelay nemesis.Event, firstStep int) nemesis.Schedule {
+			// The member may have to learn of its own addition from a snapshot. Once the other followers have been away,
+			// its log is longer than theirs.
+			away := d.drawLongHold()
+			others := nemesis.HalfOfFollowers.But(firstStep)
+			if d.Nodes%2 == 0 {
+				others = nemesis.FollowerBut(firstStep) // half of the nodes are no minority
+			}
+			needed := d.killUntilOthersServe(others, stepIsOver(firstStep))
+			needed.After = append(needed.After, stepIsOver(firstStep+1))
+
+			return nemesis.Schedule{
+				{After: nemesis.Events{startDelay, nemesis.Write}, For: away + max(d.drawFailoverHold(), d.absence),
+					Fault: nemesis.Reset{Route: nemesis.Route{Targets: follower}}},
+				{After: nemesis.Events{stepHolds(firstStep)}, For: away, Fault: remove(targetsOfStep(firstStep))},
+				needed,
+				d.killUntilOthersServe(nemesis.LeaderInMinority, stepIsOver(firstStep+2)),
+			}
+		},
+	},
 }
+
+// memberMajority is the name of the scene that tests the promise of a majority after a change of the members.
+const memberMajority = "member and a bare majority"
 
 func remove(t nemesis.Targets) nemesis.Fault { return nemesis.Member{Targets: t} }
 

@@ -64,7 +64,7 @@ func (s scene) lacks(p nemesis.Profile) error {
 	if p.CrashStop && s.restarts {
 		return fmt.Errorf("%w, and this scene needs nodes that can restart", nemesis.ErrBeyondCrashStop)
 	}
-	if s.name == Availability && p.MajorityServes && p.KeepsNothing {
+	if LeavesBareMajority(s.name) && p.MajorityServes && p.KeepsNothing {
 		return errors.New("the store may restart without its data, and the promise `available` does not cover such a node")
 	}
 

@@ -69,6 +69,10 @@ func (d *parsedStep) readSuccessor() {
 			d.reject(f, errors.New("a transfer always begins at the leader: omit this field"))
 			return
 		}
+		if _, isStep := nemesis.Spec(f.text()).ReferencedStep(); isStep {
+			d.reject(f, errors.New("a transfer cannot follow the targets of a step: name the next leader, as in `to: n2`"))
+			return
+		}
 		d.fields["to"] = f
 	}
 	if to := nemesis.Spec(choiceOf("targets", d.fields["to"].text())); to == nemesis.One || to == nemesis.Follower {

@@ -100,25 +100,10 @@ func (m members) await(ctx context.Context, check func(context.Context, memberVi
 
 // startEmpty replaces the removed node n by a new server with an empty disk, and waits until that is ready.
 func (m members) startEmpty(ctx context.Context, n history.NodeID) error {
-	// An empty node votes for anybody. A voter that has missed the removal could win an election with that vote, and
-	// overwrite committed entries. That would be our mistake, and not the store's.
 	if m.stage(n) == removed {
-		_, err := m.await(ctx, func(ctx context.Context, v memberView) error {
-			if _, isListed := findMember(v.leader.Members, n); isListed {
-				return fmt.Errorf("the leader %s lists it again", v.leader.Node)
-			}
-			return m.checkAgreement(ctx, v, n, m.states[n].remove.wasAccepted())
-		})
-		if err != nil {
-			return fmt.Errorf("wait until all voters know of its removal: %w", err)
-		}
-		if err := m.installer.Stop(ctx, n); err != nil {
+		if err := m.retire(ctx, n); err != nil {
 			return err
 		}
-
-		joiner, _ := cluster.SystemAs[cluster.Joiner](m.shell.sys) // it has named the order
-		joiner.BeginJoin(n)
-		m.advance(n, stopped)
 	}
 
 	// A new server that has exited gets the present members, which may have changed. It keeps its disk, because it may
@@ -128,7 +113,14 @@ func (m members) startEmpty(ctx context.Context, n history.NodeID) error {
 			if _, isListed := findMember(v.leader.Members, n); isListed || m.order == cluster.StartThenAdd {
 				return nil
 			}
-			return m.requestAddition(ctx, v, n)
+
+			// A single voter may need the new server to commit its addition, and steps down if that stays away.
+			err := m.requestAddition(ctx, v, n)
+			isOpen := !errors.Is(err, errRequested) && !errors.Is(err, cluster.ErrNoEffect)
+			if isOpen && len(votersOf(v.leader.Members)) == 1 {
+				return nil
+			}
+			return err
 		})
 		if err != nil {
 			return err
@@ -141,6 +133,41 @@ func (m members) startEmpty(ctx context.Context, n history.NodeID) error {
 	if err := m.installer.Restart(ctx, n); err != nil {
 		return joinError(err)
 	}
+	return nil
+}
+
+// retire stops the removed node n for good, once its disk may be wiped.
+//
+// An empty node votes for anybody. A node that has missed the removal could win an election with that vote, and overwrite
+// committed entries. That would be our mistake, and not the store's. So all voters must know of the removal. A node that
+// is out of the cluster may never learn of it, and is stopped too.
+func (m members) retire(ctx context.Context, n history.NodeID) error {
+	_, err := m.await(ctx, func(ctx context.Context, v memberView) error {
+		if _, isListed := findMember(v.leader.Members, n); isListed {
+			return fmt.Errorf("the leader %s lists it again", v.leader.Node)
+		}
+		for _, other := range m.nodesAt(leaving) {
+			if !slices.Contains(votersOf(v.leader.Members), other) {
+				return fmt.Errorf("the removal of %s is not complete", other)
+			}
+		}
+		return m.checkAgreement(ctx, v, n, m.states[n].remove.wasAccepted())
+	})
+	if err != nil {
+		return fmt.Errorf("wait until all voters know of its removal: %w", err)
+	}
+
+	m.retiring.Lock()
+	defer m.retiring.Unlock()
+	for _, out := range m.nodesAt(removed) {
+		if err := m.installer.Stop(ctx, out); err != nil {
+			return err
+		}
+	}
+
+	joiner, _ := cluster.SystemAs[cluster.Joiner](m.shell.sys) // it has named the order
+	joiner.BeginJoin(n)
+	m.advance(n, stopped)
 	return nil
 }
 

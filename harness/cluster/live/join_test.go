@@ -31,6 +31,7 @@ type joiningStore struct {
 	answer       error // of a removal, which takes effect unless this wraps cluster.ErrNoEffect
 	exits        int   // how many starts of a new server fail
 	isDown       bool
+	stopped      []history.NodeID
 	events       []string
 }
 
@@ -90,8 +91,8 @@ func (s *joiningStore) AddMember(_ context.Context, _ cluster.Node, n history.No
 	return nil
 }
 
-func (s *joiningStore) Stop(context.Context, history.NodeID) error {
-	s.isDown = true
+func (s *joiningStore) Stop(_ context.Context, n history.NodeID) error {
+	s.isDown, s.stopped = true, append(s.stopped, n)
 	return nil
 }
 
@@ -142,6 +143,19 @@ func TestADiskIsWipedOnlyOnceAllVotersKnowOfTheRemoval(t *testing.T) {
 		store.lagging = ""
 		require.NoError(t, members.Add(t.Context(), "n3"))
 		require.Equal(t, []string{wiped, "add"}, store.events)
+	})
+}
+
+func TestARemovedNodeIsStoppedBeforeAnotherGetsAnEmptyDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, members := newJoiningStore(t, cluster.StartThenAdd)
+		require.NoError(t, members.Remove(t.Context(), "n2", "n3"))
+		require.Empty(t, store.stopped)
+
+		// n2 may still count n3 as a member, and would get its vote.
+		require.NoError(t, members.Add(t.Context(), "n3"))
+		require.Contains(t, store.stopped, history.NodeID("n2"))
+		require.NotContains(t, store.stopped, history.NodeID("n1"))
 	})
 }
 

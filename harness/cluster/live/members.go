@@ -44,6 +44,8 @@ type memberLog struct {
 	states          map[history.NodeID]*memberState // has every node from the start
 	leaderSightings atomic.Int64                    // how many polls have found a leader
 
+	retiring sync.Mutex // held while removed nodes are stopped, so that none of them begins to join meanwhile
+
 	mu         sync.Mutex
 	changes    int
 	unanswered map[history.NodeID]bool // a request to remove the node has had an unknown outcome
@@ -53,6 +55,11 @@ func (l *memberLog) stage(n history.NodeID) memberStage {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.states[n].stage
+}
+
+// nodesAt returns the nodes that are at a stage.
+func (l *memberLog) nodesAt(stage memberStage) []history.NodeID {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.states)), func(n history.NodeID) bool { return l.stage(n) != stage })
 }
 
 // advance moves node n to a stage, and counts the change of the members that this completes.
@@ -229,9 +236,10 @@ func (m members) look(ctx context.Context) (memberView, error) {
 
 // isCommitted reports whether the place of node n in the leader's list is there to stay. A leader that is cut off may
 // list a change that it will never commit. So the request for that change must have been acknowledged, or else all voters
-// must agree.
+// must agree. Only a removal is followed by a wipe, so only that needs an answer from each of them.
 func (m members) isCommitted(ctx context.Context, v memberView, n history.NodeID, request *repeatedRequest) bool {
-	return m.lister == nil || request.wasAccepted() || m.checkAgreement(ctx, v, n, false) == nil
+	_, isAddition := findMember(v.leader.Members, n)
+	return m.lister == nil || request.wasAccepted() || m.checkAgreement(ctx, v, n, isAddition) == nil
 }
 
 // checkAgreement returns nil if every voter follows the leader, and lists node n as the leader does. If mayRefuse is set,

@@ -252,7 +252,7 @@ const reachableTimeout = 500 * time.Millisecond
 
 // Answers returns nil if node n passes its readiness check within half a second.
 func (s *Shell) Answers(ctx context.Context, n history.NodeID) error {
-	ctx, cancel := context.WithTimeout(ctx, reachableTimeout)
+	ctx, cancel := traits.WithAttemptTimeout(ctx, reachableTimeout)
 	defer cancel()
 	return s.Ready(ctx, n)
 }

@@ -75,7 +75,7 @@ func (s *step) awaitsTakeover() bool {
 
 // testsMajority reports whether the step's fault lasts until a bare majority serves.
 func (s *step) testsMajority() bool {
-	return s.Scene == scenes.Availability && s.awaitsTakeover()
+	return scenes.LeavesBareMajority(s.Scene) && s.awaitsTakeover()
 }
 
 // testsPromise is like testsMajority, but only for a store that has promised to serve.

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"slices"
 	"time"
 
 	"senkei/nemesis"
@@ -74,7 +75,19 @@ func (lc *lifecycle) notify(e nemesis.Event, now time.Duration) {
 		}
 		if s.awaits(e) && now >= s.waitStart {
 			s.awaited, s.waitStart = s.awaited[1:], now
+
+			// A scene may wait for two faults to be over, which can happen in either order.
+			if s.Scene != "" && len(s.awaited) > 0 && lc.wasOver(s.awaited[0]) {
+				s.awaited = s.awaited[1:]
+			}
 			s.updateDueTime()
 		}
 	}
+}
+
+// wasOver reports whether e says that a step is over, and that step has been healed.
+func (lc *lifecycle) wasOver(e nemesis.Event) bool {
+	return e == nemesis.OfStep(e.Step(), nemesis.Over) && slices.ContainsFunc(lc.attempts, func(a *attempt) bool {
+		return a.step.id == e.Step() && a.step.stage == finished
+	})
 }

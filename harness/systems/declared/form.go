@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -122,7 +123,8 @@ const slowStepTimeout = time.Minute
 
 // sendStep sends a step of form to one node, and keeps the values that its answer gives.
 func (s *System) sendStep(ctx context.Context, at cluster.Node, f *description.Forming, scope description.RequestData) error {
-	if f.Repeats() || len(f.CaptureDefaults()) > 0 {
+	takesValues := len(f.CaptureDefaults()) > 0
+	if f.Repeats() || takesValues {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(traits.WithoutAttemptTimeout(ctx), slowStepTimeout)
 		defer cancel()
@@ -132,7 +134,12 @@ func (s *System) sendStep(ctx context.Context, at cluster.Node, f *description.F
 	if err != nil {
 		return s.d.StoreError(err)
 	}
+
+	// No error may quote a successful answer, because its secrets are not known yet.
 	if err := s.requireOK(&f.RequestTemplate, a, scope); err != nil {
+		if takesValues && a.ServerError == "" && a.Status < http.StatusMultipleChoices {
+			return errors.New("it succeeded, but no rule says ok to the answer, which is not shown because it may hold secrets")
+		}
 		return err
 	}
 
@@ -141,8 +148,7 @@ func (s *System) sendStep(ctx context.Context, at cluster.Node, f *description.F
 		return nil
 	}
 
-	// The error would quote an answer that holds secrets which are not known yet. And the step has had its effect, so
-	// another attempt would only be refused.
+	// The step has had its effect, so another attempt would only be refused.
 	for _, t := range rule.Take {
 		if _, ok := rule.Lookup(a, t.Value.String()); !ok {
 			return fmt.Errorf("the answer has no %s to take: %w", t.Value, cluster.ErrPermanent)

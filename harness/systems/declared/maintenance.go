@@ -129,7 +129,7 @@ func (s *System) maintenanceData(at cluster.Node, target history.NodeID) descrip
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	scope.Target, scope.MemberID = string(target), s.memberIDs[target]
+	scope.Target, scope.ListedID = string(target), s.memberIDs[target]
 	scope.Incarnation = strconv.Itoa(s.joins[target] + 1)
 	return scope
 }

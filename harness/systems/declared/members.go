@@ -33,13 +33,13 @@ func (s *System) RemoveMember(ctx context.Context, leader cluster.Node, n histor
 	return s.change(ctx, &m, &m.Procedure, leader, n)
 }
 
-// AddMember implements [cluster.Membership]. Without an undo, it does nothing, because the node joins by itself.
+// AddMember implements [cluster.Membership].
 func (s *System) AddMember(ctx context.Context, leader cluster.Node, n history.NodeID, _ cluster.Ports) error {
 	defer s.starts.release(n)
 
 	m, _ := s.d.Maintenance.Get(description.MemberRequest)
 	if m.Undo == nil {
-		return nil
+		return errmark.Mark(errors.New("it has not joined by itself yet"), cluster.ErrNoEffect)
 	}
 	return s.change(ctx, &m, m.Undo, leader, n)
 }
@@ -47,8 +47,8 @@ func (s *System) AddMember(ctx context.Context, leader cluster.Node, n history.N
 // PromoteMember implements [cluster.Promoter].
 func (s *System) PromoteMember(ctx context.Context, leader cluster.Node, n history.NodeID) error {
 	m, _ := s.d.Maintenance.Get(description.MemberRequest)
-	if m.Promote == nil { // the store promotes its learners by itself
-		return nil
+	if m.Promote == nil {
+		return errmark.Mark(errors.New("the store has not made it a voter yet"), cluster.ErrNoEffect)
 	}
 	return s.change(ctx, &m, m.Promote, leader, n)
 }
@@ -106,7 +106,10 @@ func (s *System) listMembers(ctx context.Context, at cluster.Node, m *descriptio
 		return nil, err
 	}
 	if err := s.requireOK(q, a, scope); err != nil {
-		return nil, errmark.Mark(err, cluster.ErrNotLeader)
+		if isRejection(description.FirstMatch(q.Answers, a, scope), a) {
+			err = errmark.Mark(err, cluster.ErrNotLeader)
+		}
+		return nil, err
 	}
 	listed, err := m.List.Read(a)
 	if err != nil {

@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
@@ -47,11 +48,33 @@ func (t *takenValues) copyTo(values map[string]string, n history.NodeID) {
 // secrets, because nothing tells a token from a harmless ID.
 func (s *System) keepValues(n history.NodeID, values map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		secret := redact.Setting{Name: name, Value: values[name]}
-		s.d.Secrets().Learn(secret)
-		s.values.learn(secret)
+		// A store may log each key of a list by itself.
+		var doc any
+		_ = json.Unmarshal([]byte(values[name]), &doc) // most values are plain text
+		for _, value := range append(stringsWithin(doc), values[name]) {
+			secret := redact.Setting{Name: name, Value: value}
+			s.d.Secrets().Learn(secret)
+			s.values.learn(secret)
+		}
 	}
 	s.taken.store(n, values)
+}
+
+// stringsWithin returns the strings among the values of a JSON document.
+func stringsWithin(doc any) (all []string) {
+	switch doc := doc.(type) {
+	case string:
+		return []string{doc}
+	case []any:
+		for _, item := range doc {
+			all = append(all, stringsWithin(item)...)
+		}
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(doc)) {
+			all = append(all, stringsWithin(doc[key])...)
+		}
+	}
+	return all
 }
 
 // commonHeaders returns the headers that every request to node n has at present.

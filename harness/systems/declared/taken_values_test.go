@@ -79,10 +79,20 @@ func TestAClientUsesTheLatestTokenOfItsNode(t *testing.T) {
 	require.Equal(t, []string{"n1 /k Bearer secret-n1-1", "n1 /login Bearer secret-n1-1", "n1 /k Bearer secret-n1-2"}, c.takeRequests())
 }
 
-func TestAnAnswerWithoutTheWantedValueIsNotQuoted(t *testing.T) {
-	c := newLoginCluster(t, "form: [{http: POST /login, answers: [{status: 200, is: ok, take: {token: root_token}}]}]")
-	err := c.sys.(cluster.Former).Form(t.Context(), c.nodes)
-	require.ErrorIs(t, err, cluster.ErrPermanent)
-	require.ErrorContains(t, err, "has no root_token")
-	require.NotContains(t, err.Error(), "secret-n1")
+func TestAnAnswerThatMayHoldSecretsIsNotQuoted(t *testing.T) {
+	for rule, want := range map[string]string{
+		"{status: 200, is: ok, take: {token: root_token}}": "has no root_token",
+		"{status: 201, is: ok, take: {token: token}}":      "no rule says ok",
+	} {
+		c := newLoginCluster(t, "form: [{http: POST /login, answers: ["+rule+"]}]")
+		err := c.sys.(cluster.Former).Form(t.Context(), c.nodes)
+		require.ErrorContains(t, err, want)
+		require.NotContains(t, err.Error(), "secret-n1")
+	}
+}
+
+func TestEachStringOfATakenDocumentIsASecret(t *testing.T) {
+	c := newLoginCluster(t, "form: [{http: POST /login, answers: [{status: 200, is: ok, take: {all: .}}]}]")
+	require.NoError(t, c.sys.(cluster.Former).Form(t.Context(), c.nodes))
+	require.Equal(t, "issued $ALL", traits.SecretsOf(c.sys).Text("issued secret-n1-1"))
 }

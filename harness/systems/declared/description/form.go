@@ -96,7 +96,7 @@ func (d *Description) checkFormStep(f *Forming, taken map[string]string) error {
 
 // findUse returns a template within v that refers to a field, which is given as a regular expression.
 func findUse(v reflect.Value, field string) (use Text, found bool) {
-	reference := regexp.MustCompile(`\{\{[^{}]*\.` + field + `\b`)
+	reference := regexp.MustCompile(`\{\{([^{}]*\W)?\.` + field + `\b`)
 	found = containsValue(v, func(t Text) bool {
 		use = t
 		return reference.MatchString(t.text)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"senkei/harness/cluster"
 	"senkei/harness/systems/declared/known"
 )
 
@@ -177,6 +178,9 @@ func (d *Description) inherit(base *Description) {
 	})
 	if hasOtherProcesses || len(d.Maintenance) > 0 || d.Workload != nil {
 		base.Promise.Compaction = Scalar{}
+	}
+	if base.JoinOrder() != cluster.KeepsRunning && len(d.Maintenance) == 0 && !reflect.ValueOf(d.Logs).IsZero() {
+		d.Logs.Allow = slices.Concat(d.Logs.Allow, base.Logs.Allow) // they tell how the base's removed members stop
 	}
 	fillUnset(&d.Promise, &base.Promise)
 	fillUnset(&d.Times, &base.Times)

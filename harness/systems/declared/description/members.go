@@ -162,6 +162,9 @@ func (d *Description) checkMemberFields(name Scalar, m *Maintenance) error {
 		return m.List.TCP.errorf("a connection alone tells nothing: write a request, such as http")
 	}
 
+	if use, found := findUse(reflect.ValueOf(m.List), "(MemberID|Target)"); found {
+		return use.errorf("list asks for all members, so it has no target")
+	}
 	if m.Targets.text != "" {
 		if err := (nemesis.Member{Targets: nemesis.Targets{Spec: nemesis.Spec(m.Targets.text)}}).Check(); err != nil {
 			return m.Targets.errorf("%v", err)
@@ -176,22 +179,12 @@ func (d *Description) checkMemberFields(name Scalar, m *Maintenance) error {
 	return d.checkProcedure(name, m.Promote)
 }
 
-// checkMemberTemplates rejects a template that uses what only a change of the members provides, if the description has
-// no such changes. It would silently get nothing.
-func (d *Description) checkMemberTemplates() error {
-	member, _ := d.Maintenance.Get(MemberRequest)
-	others := *d
-	others.Maintenance = slices.DeleteFunc(slices.Clone(d.Maintenance), func(m Entry[Maintenance]) bool {
-		return member.List != nil && m.Value.isBuiltIn()
-	})
-
-	if use, found := findUse(reflect.ValueOf(others), "MemberID"); found {
-		return use.errorf(".MemberID comes from member.list, and only the requests member and transfer have it")
+// MemberID returns the ID that the latest list of the members gave to the target.
+func (a RequestData) MemberID() (string, error) {
+	if a.ListedID == "" {
+		return "", errors.New("it comes from member.list, for the target of a maintenance request")
 	}
-	if use, found := findUse(reflect.ValueOf(member.List), "(MemberID|Target)"); found {
-		return use.errorf("list asks for all members, so it has no target")
-	}
-	return nil
+	return a.ListedID, nil
 }
 
 // Joining reports whether the node starts as a new server, to join a cluster that has already formed.

@@ -85,3 +85,14 @@ func TestANodeOfASequentialStoreGetsNoEmptyDisk(t *testing.T) {
 	d := read(t, "like: etcd\npromise: {consistency: sequential}")
 	require.ErrorContains(t, d.LacksCapability(cluster.CanChangeMembers), "an older state")
 }
+
+func TestBorrowedMembersKeepTheirAllowedLines(t *testing.T) {
+	const panicLine = "panic: failed to find local ID in cluster members"
+	require.True(t, read(t, "like: etcd\nlogs: {fail: [corrupt]}").Logs.Allows(panicLine))
+	require.False(t, read(t, "like: etcd\nlogs: {fail: [corrupt]}\nmaintenance: {}").Logs.Allows(panicLine))
+}
+
+func TestATakenValueMayBeCalledMemberID(t *testing.T) {
+	read(t, declaredtest.FakeStoreDescription+"maintenance: {drop: {steps: ["+
+		"{http: GET /id, answers: [{is: next, take: {MemberID: id}}]}, {http: 'POST /{{.Taken.MemberID}}'}]}}")
+}

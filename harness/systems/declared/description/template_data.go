@@ -194,7 +194,7 @@ type RequestData struct {
 	Other  string // the node that a step of the form section with "for" is sent for
 	Target string // the node that a maintenance request is sent for
 
-	MemberID    string // of Target, as the latest list of members gave it
+	ListedID    string // of Target; see [RequestData.MemberID]
 	Incarnation string // of Target; see [launchData.Incarnation]
 
 	ports  cluster.Ports    // where this machine reaches Node

@@ -17,7 +17,7 @@ func (d *Description) validate() error {
 	checks := []func() error{
 		d.checkFields, d.completeNodes, d.checkNames, d.checkNodePorts, d.loadTLS, d.loadProto, d.checkNodes,
 		d.checkForm, d.checkLeader, d.checkObjects, d.checkTransactions, d.checkProgram, d.checkWorkload, d.checkEndpoints,
-		d.checkCompose, d.checkFaults, d.checkMaintenance, d.checkMemberTemplates, d.checkLogs, d.checkReplicas,
+		d.checkCompose, d.checkFaults, d.checkMaintenance, d.checkLogs, d.checkReplicas,
 		d.checkPackages, d.parseDate,
 	}
 	for _, check := range checks {
@@ -242,7 +242,10 @@ func (d *Description) checkRequest(q *RequestTemplate, earlier map[string]string
 	scope.ports = d.samplePorts("10.0.0.1:1000")
 	scope.launch = d.sampleEndpoint()
 	scope.First, scope.Other = string(scope.launch.ID), string(scope.launch.ID)
-	scope.Target, scope.MemberID, scope.Incarnation = scope.First, "1", "1"
+	scope.Target, scope.Incarnation = scope.First, "1"
+	if member, _ := d.Maintenance.Get(MemberRequest); member.List != nil {
+		scope.ListedID = "1"
+	}
 	sample, err := q.Fill(scope)
 	if err != nil {
 		return err
