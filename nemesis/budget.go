@@ -69,18 +69,25 @@ func (t Targets) checkForDiskLoss() error {
 	return t.Check()
 }
 
-// bindForRemoval picks the nodes to remove from the cluster. It refuses to remove more than half of the voters.
+// bindForRemoval picks the nodes to remove from the cluster. It refuses to remove more than half of the voters,
+// or to leave fewer than the store needs.
 // It also refuses to remove any node while another fault has wiped or corrupted some node's disk, because the
 // nodes that lost their data could be a majority of the smaller cluster.
 func (t Targets) bindForRemoval(v View) (Targets, error) {
+	voters := v.Voters()
 	for _, d := range v.Held {
 		if len(d.Lost) > 0 {
 			return t, fmt.Errorf("no member may be removed while %s is without its disk", textfmt.JoinCommas(d.Lost))
 		}
+		voters = OtherNodes(voters, d.Removed)
 	}
+
 	bound, err := t.Bind(v)
 	if n := len(bound.Names); err == nil && n > len(v.Voters())/2 {
 		return t, fmt.Errorf("%d of %d nodes are more than half of them: remove fewer", n, len(v.Voters()))
+	}
+	if left := len(OtherNodes(voters, bound.Names)); err == nil && left < v.VotersMin {
+		return t, fmt.Errorf("the store needs %d voters (voters-min), and only %d would be left", v.VotersMin, left)
 	}
 	return bound, err
 }

@@ -126,3 +126,20 @@ func TestWithinTheBudgetLossesAddUp(t *testing.T) {
 		require.Equal(t, []history.NodeID{"n5"}, bound.Damage().Lost)
 	}
 }
+
+func TestRemovalsLeaveAsManyVotersAsTheStoreNeeds(t *testing.T) {
+	removal := func(n history.NodeID) Member {
+		return Member{Targets: Targets{Names: []history.NodeID{n}}}
+	}
+	v := View{Nodes: []history.NodeID{"n1", "n2", "n3"}, VotersMin: 2}
+	_, err := removal("n1").Bind(v)
+	require.NoError(t, err)
+
+	v.Held = []Damage{removal("n2").Damage()}
+	_, err = removal("n1").Bind(v)
+	require.ErrorContains(t, err, "only 1 would be left")
+
+	v.VotersMin = 0
+	_, err = removal("n1").Bind(v)
+	require.NoError(t, err)
+}

@@ -95,6 +95,8 @@ type View struct {
 	Hit func(step int) []history.NodeID
 	// Trigger is the node for the Spec [Trigger]. It is empty if the step has none.
 	Trigger history.NodeID
+	// VotersMin is the fewest voters that removals may leave, or 0 if the store sets no limit.
+	VotersMin int
 }
 
 // excluding returns a copy of v in which more nodes are off limits as targets. For example, a clock fault must

@@ -25,6 +25,8 @@ type MemberLister interface {
 	// ListMembers returns the members that a node knows, which may include a change that is not committed. If the node
 	// refuses to tell, the error wraps [ErrNotLeader].
 	ListMembers(ctx context.Context, at Node) ([]Member, error)
+	// VotersMin returns the fewest voters that removals may leave, or 0 if the store sets no limit.
+	VotersMin() int
 }
 
 // Promoter is an optional interface of a [Membership] whose learners do not become voters by themselves.
@@ -86,6 +88,8 @@ type Members interface {
 type MemberReporter interface {
 	// LeaderStatus returns the status of the leader, including its members.
 	LeaderStatus(ctx context.Context) (Status, error)
+	// VotersMin is as in [MemberLister].
+	VotersMin() int
 	// ChangeCount returns how many removals and additions have been completed.
 	ChangeCount() int
 	// UnsettledNodes returns the nodes that may be out of the cluster at our request. Either they have not been added

@@ -53,6 +53,7 @@ func newJoiningStore(t *testing.T, order cluster.JoinOrder) (*joiningStore, clus
 
 func (s *joiningStore) Ready(context.Context, cluster.Node) error { return nil }
 func (s *joiningStore) JoinOrder() cluster.JoinOrder              { return s.order }
+func (s *joiningStore) VotersMin() int                            { return 0 }
 func (s *joiningStore) BeginJoin(history.NodeID)                  {}
 func (s *joiningStore) Excuse(history.NodeID, bool)               {}
 

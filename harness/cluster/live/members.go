@@ -197,6 +197,14 @@ func (m members) LeaderStatus(ctx context.Context) (cluster.Status, error) {
 	return v.leader, err
 }
 
+// VotersMin implements [cluster.MemberReporter].
+func (m members) VotersMin() int {
+	if m.lister == nil {
+		return 0
+	}
+	return m.lister.VotersMin()
+}
+
 // ask polls the nodes, and gets the members from the leader.
 func (m members) ask(ctx context.Context) (v memberView, err error) {
 	v.statuses = m.statuses(ctx)

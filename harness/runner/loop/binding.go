@@ -74,6 +74,9 @@ func (lc *lifecycle) view(id, repetition int, trigger history.NodeID) nemesis.Vi
 		Crashed: lc.crashedNodes(), Hit: lc.targetsOfStep, Trigger: trigger,
 		Rand: rand.New(rand.NewPCG(lc.seed, uint64(id)+uint64(repetition)<<32)),
 	}
+	if reporter, err := cluster.As[cluster.MemberReporter](lc.cluster); err == nil {
+		v.VotersMin = reporter.VotersMin()
+	}
 	if slices.Contains(v.Crashed, v.Leader) {
 		v.Leader = "" // its successor has yet to be seen
 	}

@@ -74,6 +74,12 @@ func (s *System) change(
 	})
 }
 
+// VotersMin implements [cluster.MemberLister].
+func (s *System) VotersMin() int {
+	m, _ := s.d.Maintenance.Get(description.MemberRequest)
+	return m.VotersMin
+}
+
 // JoinOrder implements [cluster.Joiner].
 func (s *System) JoinOrder() cluster.JoinOrder { return s.d.JoinOrder() }
 

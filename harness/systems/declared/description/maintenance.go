@@ -17,10 +17,11 @@ type Maintenance struct {
 	Password  Scalar     `yaml:"password" doc:"the password of that user"`
 
 	// See members.go.
-	List    *MemberList `yaml:"list" doc:"for member: how to ask a node who the members are, and who votes; the request then carries out the built-in fault"`
-	Promote *Procedure  `yaml:"promote" doc:"for member: the request that makes an added learner a voter; it is repeated until list shows the vote"`
-	Join    Scalar      `yaml:"join" doc:"for member: a removed node returns as a new server with an empty disk, which starts before or after undo adds it; if absent, it keeps running" words:"start-then-add add-then-start"`
-	To      Scalar      `yaml:"to" doc:"for transfer: the target leads afterwards; the request then carries out the built-in fault" words:"target"`
+	List      *MemberList `yaml:"list" doc:"for member: how to ask a node who the members are, and who votes; the request then carries out the built-in fault"`
+	Promote   *Procedure  `yaml:"promote" doc:"for member: the request that makes an added learner a voter; it is repeated until list shows the vote"`
+	Join      Scalar      `yaml:"join" doc:"for member: a removed node returns as a new server with an empty disk, which starts before or after undo adds it; if absent, it keeps running" words:"start-then-add add-then-start"`
+	VotersMin int         `yaml:"voters-min" doc:"for member: the fewest voters that removals may leave; if absent, one"`
+	To        Scalar      `yaml:"to" doc:"for transfer: the target leads afterwards; the request then carries out the built-in fault" words:"target"`
 }
 
 // Procedure holds the requests of a [Maintenance]: a single one, or a sequence of Steps.

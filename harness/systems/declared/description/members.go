@@ -126,7 +126,7 @@ func (d *Description) LacksCapability(can cluster.Capability) error {
 
 // checkMemberFields validates the fields of a maintenance request that only member and transfer have.
 func (d *Description) checkMemberFields(name Scalar, m *Maintenance) error {
-	hasMemberFields := m.List != nil || m.Promote != nil || m.Join.text != ""
+	hasMemberFields := m.List != nil || m.Promote != nil || m.Join.text != "" || m.VotersMin != 0
 	switch {
 	case m.To.text != "" && name.text != TransferRequest:
 		return m.To.errorf("only the request transfer has a successor: omit to")
@@ -135,7 +135,7 @@ func (d *Description) checkMemberFields(name Scalar, m *Maintenance) error {
 	case m.To.text != "" && m.Targets.text != "":
 		return m.Targets.errorf("with `to: target`, the target is any node but the leader: omit targets")
 	case hasMemberFields && name.text != MemberRequest:
-		return name.errorf("only the request member has list, promote and join: rename %s, or omit them", name)
+		return name.errorf("only the request member has list, promote, join and voters-min: rename %s, or omit them", name)
 	case hasMemberFields && m.List == nil:
 		return name.errorf("member.list is missing: it is the request that tells who votes, such as " +
 			"list: {http: GET /members, members: PATH, name: PATH}")
@@ -147,6 +147,8 @@ func (d *Description) checkMemberFields(name Scalar, m *Maintenance) error {
 
 	join := cluster.JoinOrder(m.Join.text)
 	switch {
+	case m.VotersMin < 0 || m.VotersMin >= maxNodes:
+		return name.errorf("voters-min: %d is not between 1 and %d", m.VotersMin, maxNodes-1)
 	case len(d.Roles) > 0:
 		return m.List.Members.errorf("only a cluster without roles can change its members: omit list")
 	case join != cluster.KeepsRunning && (d.IsRunning() || d.Compose != nil):

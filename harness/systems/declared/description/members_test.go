@@ -30,6 +30,7 @@ func TestMistakesInMembersAndFormAreRefusedWithTheirLine(t *testing.T) {
 		member + list + ", voter: {a: 1}}, promote: {on: leader}}}": "exactly one of",
 		member + list + "}, targets: all}}":                         "more than half",
 		member + "list: {http: 'GET /{{.Target}}', members: all}}}": "has no target",
+		member + list + "}, voters-min: -1}}":                       "not between 1 and 8",
 		member + "to: target}}":                                     "only the request transfer",
 
 		"maintenance: {member: {http: POST /remove, " + list + "}}}":         "member.undo is missing",

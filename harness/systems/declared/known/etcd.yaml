@@ -124,6 +124,7 @@ maintenance:
     body: '{"ID": "{{.MemberID}}"}'
     answers: [{status: 200, is: ok}, {status: 404, match: member not found, is: ok}]  # the log has decided both
     list: {http: POST /v3/cluster/member/list, body: "{}", members: members, name: peerURLs.0, id: ID, learner: {isLearner: "true"}}
+    voters-min: 2  # if the last voter crashes before it has saved the removal of the other, it waits for that one for ever
     join: add-then-start  # a removed member cannot return with its data
     undo:
       on: leader
