@@ -42,6 +42,11 @@ func (d Disks) Wipe(n history.NodeID, dir string) error {
 
 // EmptyDir removes all that a directory holds. The directory itself stays, with its owner and its permissions.
 func EmptyDir(dir string) error {
+	// The node may have replaced its directory by a link to files that are not ours.
+	if info, err := os.Lstat(dir); err == nil && !info.IsDir() {
+		return fmt.Errorf("%s is no longer a directory", dir)
+	}
+
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))

@@ -149,3 +149,22 @@ func TestNoFurtherFaultBeginsOnceASceneIsPastItsDeadline(t *testing.T) {
 	inj.Stop()
 	require.Empty(t, inj.Missed())
 }
+
+func TestASceneWaitsForTwoFaultsToBeOverInEitherOrder(t *testing.T) {
+	kill := func(n history.NodeID) nemesis.Fault {
+		return nemesis.Kill{Targets: nemesis.Targets{Names: []history.NodeID{n}}}
+	}
+	bothOver := nemesis.Events{nemesis.OfStep(1, nemesis.Over), nemesis.OfStep(2, nemesis.Over)}
+
+	for _, second := range []time.Duration{time.Second, 3 * time.Second} {
+		c := &watchedCluster{down: map[history.NodeID]bool{}}
+		inj := NewInjector(c, silentRecorder{}, nemesis.Schedule{
+			{Scene: "both", After: nemesis.Events{"1s"}, For: 2 * time.Second, Fault: kill("n2")},
+			{Scene: "both", After: nemesis.Events{nemesis.OfStep(1, nemesis.Holds)}, For: second, Fault: kill("n3")},
+			{Scene: "both", After: bothOver, For: time.Second, Fault: kill("n1")},
+		}, 1, func() history.NodeID { return "n1" })
+		require.NoError(t, New(c, silentRecorder{}, nil, inj).Run(t.Context(), time.Minute, func() bool { return false }))
+
+		require.Regexp(t, `restart n., .*restart n., .*kill n1`, strings.Join(c.diary, ", "))
+	}
+}

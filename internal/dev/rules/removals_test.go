@@ -20,6 +20,7 @@ var reviewedRemovals = map[string]struct {
 	"harness/cluster/clustertest/system.go":      {1, "from os.MkdirTemp"},
 	"harness/cluster/faultfs/damage.go":          {1, "in an owner.Dir"},
 	"harness/cluster/faultfs/power_cut.go":       {2, "in an owner.Dir"},
+	"harness/cluster/live/data_dirs.go":          {1, "in a node's directory that the run made, unless that has become a link"},
 	"harness/cluster/owner/dir.go":               {2, "from os.MkdirTemp, or with its owner file and its original name"},
 	"internal/course/play/page/build.go":         {1, "from os.MkdirTemp"},
 	"harness/runner/progress.go":                 {1, "from os.MkdirTemp"},
