@@ -112,6 +112,9 @@ func (v *Validation) reportNoRecovery(format string, args ...any) {
 	text := fmt.Sprintf(format, args...) + mayBeBug
 	if remedy := v.disklessRemedy(); remedy != "" && !v.reported["diskless"] {
 		v.reported["diskless"] = true
+		if len(v.d.FormValues()) > 0 && !v.d.RepeatsSteps() {
+			text += ". If a node must be unsealed or logged in to again, add to that step of form: after: each-start"
+		}
 		text += ". " + remedy
 	}
 	v.recordSuspicion(text)
