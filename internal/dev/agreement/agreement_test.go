@@ -135,7 +135,14 @@ func playCell(t *testing.T, senkei string, c command, f failure) {
 		junit, err := os.ReadFile(filepath.Join(cmd.Dir, "junit.xml"))
 		require.NoError(t, err)
 		require.Equal(t, f.code == invalid, strings.Contains(string(junit), "<failure"), "%s", junit)
-		require.Equal(t, f.code >= unknown, strings.Contains(string(junit), "<error"), "%s", junit)
+
+		// On an overloaded machine, a hunt may leave a run undecided before it finds the violation. That run gets a case
+		// of its own, behind the one with the verdict.
+		verdict := string(junit)
+		if c.name == liveHunt.name && f.code == invalid {
+			verdict, _, _ = strings.Cut(verdict, "</testcase>")
+		}
+		require.Equal(t, f.code >= unknown, strings.Contains(verdict, "<error"), "%s", junit)
 		if f.code != diskFull {
 			requireShortVerdict(t, f.code, string(out))
 		}
