@@ -89,7 +89,7 @@ func (c *client) runOperation(
 	first := op.Requests()[0]
 	l := c.connection(first, at).(*protocol.SQLConn)
 	if a, err := l.Begin(ctx, op.Txn.String()); err != nil || a.ServerError != "" {
-		_, err := c.txnControlFailure(first, "begin", at, in, a, err)
+		_, err := c.txnControlFailure(ctx, first, "begin", at, in, a, err)
 		return history.Output{}, protocol.MarkNoEffect(err)
 	}
 	out, err := c.runSteps(ctx, at, op, in)
@@ -98,7 +98,7 @@ func (c *client) runOperation(
 	if err != nil || committed {
 		return out, err
 	}
-	return c.txnControlFailure(op.Requests()[len(op.Requests())-1], "commit", at, in, a, endErr)
+	return c.txnControlFailure(ctx, op.Requests()[len(op.Requests())-1], "commit", at, in, a, endErr)
 }
 
 // txnControlFailure decides the outcome of an operation whose SQL BEGIN or COMMIT did not succeed. word is
@@ -106,16 +106,17 @@ func (c *client) runOperation(
 //
 // q must be one of the statements inside the transaction.
 func (c *client) txnControlFailure(
-	q *description.RequestTemplate, word string, at cluster.Node, in history.Input, a protocol.Response, err error,
+	ctx context.Context, q *description.RequestTemplate, word string, at cluster.Node, in history.Input,
+	a protocol.Response, err error,
 ) (history.Output, error) {
 	r := protocol.Request{Protocol: "redis", Words: []string{word}}
 	if err != nil {
-		c.s.trace(unansweredExchange(at, in, r, err))
+		c.s.trace(ctx, unansweredExchange(at, in, r, err))
 		return history.Output{}, err
 	}
 	// The user's YAML has no rules for classifying the response to BEGIN or COMMIT, so use the rules of q.
 	rule := c.s.d.MatchingRule(q, a, c.templateData(at, in))
-	c.s.traceAnswer(at, in, r, a, rule, nil)
+	c.s.traceAnswer(ctx, at, in, r, a, rule, nil)
 	if rule == nil {
 		return history.Output{}, description.NoRuleError(a, in.F)
 	}
@@ -156,13 +157,13 @@ func (c *client) runSteps(
 			if i > 0 && errors.Is(err, cluster.ErrNoEffect) {
 				err = errors.New(err.Error()) // drop ErrNoEffect: earlier steps may have taken effect
 			}
-			c.s.trace(unansweredExchange(at, in, r, err))
+			c.s.trace(ctx, unansweredExchange(at, in, r, err))
 			return history.Output{}, err
 		}
 		rule := c.s.d.MatchingRule(q, a, scope)
 		if rule != nil && rule.Is.String() == "next" && i < len(requests)-1 {
 			taken, err := rule.Capture(a)
-			c.s.traceAnswer(at, in, r, a, rule, err)
+			c.s.traceAnswer(ctx, at, in, r, a, rule, err)
 			if err != nil {
 				return history.Output{}, err
 			}
@@ -194,7 +195,7 @@ func (c *client) runSteps(
 		if err != nil && in.F == history.Read && !a.IsServerFailure() {
 			err = errmark.Mark(err, exchange.ErrDeclined)
 		}
-		c.s.traceAnswer(at, in, r, a, rule, err)
+		c.s.traceAnswer(ctx, at, in, r, a, rule, err)
 		return out, err
 	}
 	panic("declared: an operation has no request")

@@ -1,6 +1,8 @@
 package declared
 
 import (
+	"context"
+
 	"senkei/harness/systems/declared/description"
 	"senkei/harness/systems/declared/program"
 )
@@ -20,8 +22,9 @@ type Options struct {
 	// KeepPollConnections reuses the connections over which nodes are asked for their leader and their state. They are
 	// never closed, so this suits only a process that ends with the run.
 	KeepPollConnections bool
-	// Trace, if not nil, is called with every request and its classified response. The operation waits until it returns.
-	Trace func(Exchange)
+	// Trace, if not nil, is called with every request and its classified response, and with the context of the operation.
+	// The operation waits until it returns.
+	Trace func(context.Context, Exchange)
 	// Isolation is the isolation level that transactions request. See [Description.Isolation].
 	Isolation string
 	// The Said field is the path of a log file that collects the stderr of the client programs. The file is

@@ -93,7 +93,7 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 		if stray, ok := errors.AsType[*protocol.UnclearError](err); ok {
 			e.Answer, e.Why, e.Unanswered = stray.Summary, stray.Why, false
 		}
-		c.s.trace(e)
+		c.s.trace(ctx, e)
 		return history.Output{}, err
 	}
 
@@ -111,7 +111,7 @@ func (c *programClient) ask(ctx context.Context, at cluster.Node, in history.Inp
 		e.Is, e.Why = "info", why.Why
 		c.program.Kill() // its further output cannot be trusted
 	}
-	c.s.trace(e)
+	c.s.trace(ctx, e)
 	return out, c.s.classifyError(c.object, in.F, err)
 }
 

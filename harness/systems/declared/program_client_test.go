@@ -124,7 +124,7 @@ func TestAmbiguousProgramResponseIsUnknown(t *testing.T) {
 		t.Run(row.answer, func(t *testing.T) {
 			var heard []Exchange
 			sys := scriptSystem(t, "read -r line\ncat answer\nread -r line", Options{
-				Trace: func(e Exchange) { heard = append(heard, e) },
+				Trace: func(_ context.Context, e Exchange) { heard = append(heard, e) },
 			})
 			require.NoError(t, os.WriteFile(filepath.Join(sys.d.Folder(), "answer"), []byte(row.answer+"\n"), 0o644))
 			_, err := invoke(t, sys, cluster.Node{ID: "n1"}, history.OnRegister, row.in)

@@ -43,7 +43,7 @@ func TestAProgramGetsTheAddressesOfAllNodesAndRoles(t *testing.T) {
 func TestAProgramIsToldToGiveUpBeforeItIsReplaced(t *testing.T) {
 	var heard []Exchange
 	sys := scriptSystem(t, `while read -r line; do echo '{"is": "info"}'; done`, Options{
-		Trace: func(e Exchange) { heard = append(heard, e) },
+		Trace: func(_ context.Context, e Exchange) { heard = append(heard, e) },
 	})
 	c := sys.Open(cluster.Node{ID: "n1"}, history.OnRegister)
 	defer c.Close()

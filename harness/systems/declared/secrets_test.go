@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -39,7 +40,7 @@ func TestSecretsReachTheServerAndNoMessage(t *testing.T) {
 	d := read(t, declaredtest.SecretDescription)
 	require.NoError(t, d.CheckSecrets())
 	var messages []string
-	sys := New(d, Options{Trace: func(e Exchange) { messages = append(messages, fmt.Sprint(e)) }})
+	sys := New(d, Options{Trace: func(_ context.Context, e Exchange) { messages = append(messages, fmt.Sprint(e)) }})
 	ask := func() {
 		_, err := invoke(t, sys, at, history.OnRegister, history.Input{F: history.Write, Key: "k", Value: "1"})
 		require.Equal(t, history.Failed, cluster.OutcomeOf(err))

@@ -1,6 +1,7 @@
 package declared
 
 import (
+	"context"
 	"errors"
 
 	"senkei/harness/cluster"
@@ -34,7 +35,8 @@ var outcomeNames = map[history.Outcome]string{history.Unknown: "info", history.O
 // traceAnswer traces a request r that got the response "a". rule is the rule
 // that matched the response, or nil. err is the error from classifying the response, if any.
 func (s *System) traceAnswer(
-	at cluster.Node, in history.Input, r protocol.Request, a protocol.Response, rule *description.Rule, err error,
+	ctx context.Context, at cluster.Node, in history.Input, r protocol.Request, a protocol.Response,
+	rule *description.Rule, err error,
 ) {
 	if s.o.Trace == nil {
 		return
@@ -46,7 +48,7 @@ func (s *System) traceAnswer(
 	if why, ok := errors.AsType[*protocol.UnclearError](err); ok {
 		e.Is, e.Why = "info", why.Why
 	}
-	s.trace(e)
+	s.trace(ctx, e)
 }
 
 // unansweredExchange builds the Exchange for a request that failed with err.
@@ -63,9 +65,9 @@ func unansweredExchange(at cluster.Node, in history.Input, r protocol.Request, e
 	}
 }
 
-func (s *System) trace(e Exchange) {
+func (s *System) trace(ctx context.Context, e Exchange) {
 	if s.o.Trace != nil {
 		e.Request, e.Answer, e.Why = s.d.Redact(e.Request), s.d.Redact(e.Answer), s.d.Redact(e.Why)
-		s.o.Trace(e)
+		s.o.Trace(ctx, e)
 	}
 }

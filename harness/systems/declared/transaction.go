@@ -34,7 +34,7 @@ func (c *client) runTxn(
 		return history.Output{}, protocol.MarkNoEffect(err)
 	}
 	if a, err := l.Begin(ctx, asked); err != nil || a.ServerError != "" {
-		_, err := c.txnControlFailure(first, "begin", at, in, a, err)
+		_, err := c.txnControlFailure(ctx, first, "begin", at, in, a, err)
 		return history.Output{}, protocol.MarkNoEffect(err)
 	}
 	for i, m := range ms {
@@ -50,7 +50,7 @@ func (c *client) runTxn(
 		c.session.Advance()
 	}
 	if a, err := l.End(ctx, true); err != nil || a.ServerError != "" {
-		return c.txnControlFailure(commitRequest(store, ms), "commit", at, in, a, err)
+		return c.txnControlFailure(ctx, commitRequest(store, ms), "commit", at, in, a, err)
 	}
 	return history.Output{Value: history.Transaction(ms...)}, nil
 }
@@ -92,10 +92,10 @@ func (c *client) runRedisTxn(
 			}
 		}
 		if err != nil {
-			c.s.trace(unansweredExchange(at, in, r, err))
+			c.s.trace(ctx, unansweredExchange(at, in, r, err))
 			return a, err
 		}
-		c.s.trace(Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: protocol.Summarize(a), Is: "next"})
+		c.s.trace(ctx, Exchange{Node: at.ID, Input: in, Request: r.String(), Answer: protocol.Summarize(a), Is: "next"})
 		return a, nil
 	}
 	queue := func(want string, words ...string) error {

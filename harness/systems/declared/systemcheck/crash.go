@@ -21,7 +21,7 @@ func (v *Validation) checkClientNode(ctx context.Context, c cluster.Cluster, rol
 		if err := p.Pause(ctx, id); err != nil {
 			return err
 		}
-		v.invokeAll(ctx, v.checkPaused)
+		v.invokeAll(ctx, silentTimeout, v.checkPaused)
 		if err := p.Resume(ctx, id); err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func (v *Validation) checkClientNode(ctx context.Context, c cluster.Cluster, rol
 	if err := k.Kill(ctx, id); err != nil {
 		return err
 	}
-	v.invokeAll(ctx, v.checkKilled)
+	v.invokeAll(ctx, silentTimeout, v.checkKilled)
 
 	v.lost = id
 	v.checkSurvivors(ctx, roles)

@@ -97,10 +97,10 @@ func (v *Validation) race(ctx context.Context, key string, step int, changes ...
 	defer client.Close()
 
 	isChanged := false
-	v.afterStep = func() {
+	v.afterStep = func(op *operation) {
 		if step--; step == 0 {
 			v.afterStep = nil // the other client's operations may have steps too
-			isChanged = change(ctx, rival, key, changes)
+			isChanged = change(op.collect(ctx), rival, key, changes)
 		}
 	}
 	cas := history.Input{F: history.CAS, Key: key, Expect: expectedValue, Value: swappedValue}

@@ -2,9 +2,10 @@ package systemcheck
 
 import (
 	"context"
-	"fmt"
 	"regexp"
 	"slices"
+	"sync"
+	"time"
 
 	"senkei/harness/cluster"
 	"senkei/history"
@@ -17,47 +18,68 @@ import (
 // invokeAll sends one operation of every supported kind (read, write and so on) to a node that we have paused or
 // killed, and passes each result to verify. Each operation uses a new client. It also uses a separate key, so
 // that it cannot disturb the data of the other checks.
-func (v *Validation) invokeAll(ctx context.Context, verify func(history.Object, history.Func, error)) {
-	done := map[string]bool{}
+func (v *Validation) invokeAll(ctx context.Context, within time.Duration, verify func(history.Object, history.Func, error)) {
+	// On a paused node, every operation takes its whole time, so they wait side by side. The clients start one by one,
+	// because a client program may need a processor for that.
+	var sent []*operation
+	var waiting sync.WaitGroup
+	var startErr error
+	for _, op := range v.oneOfEachKind() {
+		client := v.sys.Open(v.at, op.object)
+		if startErr = startBesideHaltedNode(ctx, client); startErr != nil {
+			_ = client.Close() // it has sent nothing
+			break
+		}
+		sent = append(sent, op)
+		waiting.Go(func() {
+			op.perform(ctx, client, within)
+			_ = client.Close() // no request is in flight
+		})
+	}
+	waiting.Wait()
+
+	for _, op := range sent {
+		v.recordOperation(op)
+		if asked := v.finalExchange().Node; asked == "" || asked == v.at.ID { // skip a request sent to a new leader
+			verify(op.object, op.in.F, op.err)
+		}
+	}
+	if startErr != nil {
+		v.logf("  nothing was asked: %v", startErr)
+	}
+}
+
+// oneOfEachKind returns an unsent operation for each function of each object that the store has.
+func (v *Validation) oneOfEachKind() []*operation {
+	var all []*operation
+	seen := map[operationKind]bool{}
 	for _, s := range scripts {
 		for _, step := range s.steps {
-			what := fmt.Sprint(s.object, " ", step.F)
-			if done[what] || !slices.Contains(v.sys.Functions(s.object), step.F) {
+			kind := operationKind{s.object, step.F}
+			if seen[kind] || !slices.Contains(v.sys.Functions(s.object), step.F) {
 				continue
 			}
-			done[what] = true
+			seen[kind] = true
+
 			in := step.Input
 			in.Key = "silence"
 			if in.Value == tokenPlaceholder || in.Value == revisionPlaceholder {
 				in.Value = "1"
 			}
-			client := v.sys.Open(v.at, s.object)
-			if !v.startBesideHaltedNode(ctx, client) {
-				_ = client.Close() // it has sent nothing
-				return
-			}
-			_, err := v.invoke(ctx, client, s.object, in, silentTimeout)
-			_ = client.Close() // no request is in flight
-
-			if asked := v.finalExchange().Node; asked == "" || asked == v.at.ID { // skip a request sent to a new leader
-				verify(s.object, step.F, err)
-			}
+			all = append(all, &operation{object: s.object, in: in})
 		}
 	}
+	return all
 }
 
-// startBesideHaltedNode starts a client while its node is paused or killed, and reports whether it is ready.
+// startBesideHaltedNode starts a client while its node is paused or killed.
 //
 // A client program may connect before it reads its first question, and wait or exit if it finds no leader. That is no
 // mistake, since it is then asked nothing. The validation does not wait for it as long as a run would.
-func (v *Validation) startBesideHaltedNode(ctx context.Context, client cluster.Client) bool {
+func startBesideHaltedNode(ctx context.Context, client cluster.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, healthyTimeout)
 	defer cancel()
-	err := cluster.StartClient(ctx, client)
-	if err != nil {
-		v.logf("  nothing was asked: %v", err)
-	}
-	return err == nil
+	return cluster.StartClient(ctx, client)
 }
 
 var timeoutWords = regexp.MustCompile(`(?i)time[d ]*out|deadline|no (response|answer)`)

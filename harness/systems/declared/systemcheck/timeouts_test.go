@@ -3,7 +3,11 @@ package systemcheck
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,7 +29,7 @@ func TestValidationRejectsFailedWholeTxnOnPausedNode(t *testing.T) {
 	validation.System()
 	// A gateway has forwarded the transaction to the paused node, and has given up waiting.
 	validation.at = fixedServer(t, http.StatusBadGateway, "", nil)
-	validation.invokeAll(t.Context(), validation.checkPaused)
+	validation.invokeAll(t.Context(), healthyTimeout, validation.checkPaused)
 	require.Len(t, validation.problems, 1)
 	require.Contains(t, validation.problems[0], "store txn: a time-out counts as fail")
 }
@@ -49,4 +53,39 @@ clients: {user: u, database: d}
 			require.Empty(t, validation.problems)
 		})
 	}
+}
+
+func TestOperationsOnAPausedNodeWaitSideBySide(t *testing.T) {
+	d := read(t, declaredtest.TxnDescriptionHeader+`objects:
+  register:
+    read: {http: "GET /{{.Key}}", answers: [{status: 200, is: ok, value: v}]}
+    write: {http: "PUT /{{.Key}}", body: "{{.Value}}", answers: [{status: 200, is: ok}, {status: 502, is: fail}]}
+`)
+
+	// A gateway gives up only once it holds both requests.
+	var arrivals atomic.Int32
+	bothArrived := make(chan struct{})
+	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		if arrivals.Add(1) == 2 {
+			close(bothArrived)
+		}
+		select {
+		case <-bothArrived:
+			w.WriteHeader(http.StatusBadGateway)
+		case <-r.Context().Done():
+		}
+	}))
+	defer gateway.Close()
+
+	var log strings.Builder
+	validation := NewValidation(d, declared.Options{}, &log)
+	validation.System()
+	validation.at = clientAt(gateway.Listener.Addr().String())
+	validation.invokeAll(t.Context(), time.Minute, validation.checkPaused)
+
+	require.Len(t, validation.problems, 1)
+	require.Contains(t, validation.problems[0], "register write: a time-out counts as fail")
+	require.Regexp(t, `register read\n +asked +GET /silence\n +answered +502.*\n.*\n  register write .*\n +asked +PUT `, log.String(),
+		"each operation is logged with its own request")
 }

@@ -44,11 +44,11 @@ type Validation struct {
 	out        io.Writer
 	w          io.Writer // out, except while attempts go unlogged
 	problems   []string
-	suspicions []string // the problems that may be bugs in the store
-	exchanges  []declared.Exchange
+	suspicions []string            // the problems that may be bugs in the store
+	exchanges  []declared.Exchange // of the latest operation
 
 	// afterStep, if not nil, is called between two steps of an operation, which waits for it; see steps.go.
-	afterStep func()
+	afterStep func(*operation)
 
 	lastProblem declared.Exchange // the request and response that caused the latest reported problem
 
@@ -108,13 +108,7 @@ func NewValidation(d *description.Description, o declared.Options, w io.Writer) 
 // Call System first, then start a cluster of nodes from its result, and then pass that cluster to [Validation.Run].
 func (v *Validation) System() cluster.System {
 	o := v.o
-	o.Trace = func(e declared.Exchange) {
-		v.exchanges = append(v.exchanges, e)
-		v.answers[e.Answer]++
-		if e.Is == "next" && v.afterStep != nil {
-			v.afterStep()
-		}
-	}
+	o.Trace = v.trace
 	o.Waits = func(text string) { fmt.Fprintf(v.out, "  %s\n", textfmt.Escape(v.d.Redact(text))) }
 	v.sys = declared.New(v.d, o)
 	return v.sys
@@ -386,64 +380,4 @@ func (v *Validation) checkOperation(
 		o.written = in.Value
 	}
 	return op
-}
-
-// invoke performs one operation and logs its requests and responses.
-func (v *Validation) invoke(
-	ctx context.Context, client cluster.Client, o history.Object, in history.Input, within time.Duration,
-) (history.Output, error) {
-	if within != silentTimeout { // any operation may be the first of its program
-		within += v.warmUp
-	}
-
-	v.exchanges = nil
-	var out history.Output
-	err := cluster.StartClient(ctx, client)
-	if err == nil {
-		one, cancel := context.WithTimeout(ctx, within)
-		defer cancel()
-		began := time.Now()
-		out, err = client.Invoke(one, in)
-		if err == nil {
-			v.recordLatency(o, in.F, time.Since(began))
-			v.hasChanged = v.hasChanged || !in.ReadOnly()
-		}
-	}
-	words := strings.TrimSpace(fmt.Sprintf("%s %s %s", o, in.F, string(in.Value)))
-	if in.F == history.CAS {
-		words = fmt.Sprintf("%s cas from %s to %s", o, cmp.Or(string(in.Expect), "nothing"), in.Value)
-	}
-
-	lines := []string{"  " + words}
-	if len(v.exchanges) == 0 {
-		lines = append(lines, fmt.Sprintf("    nothing was asked: %v", err))
-	}
-	for _, e := range v.exchanges {
-		asked := "    asked     "
-		if in.F == history.CAS && e.Input.F != history.CAS { // another client's request, between the steps
-			asked = "    meanwhile "
-		}
-		lines = append(lines,
-			asked+e.Request,
-			"    answered  "+cmp.Or(description.TrimNewline(e.Answer), "(nothing)"),
-			fmt.Sprintf("    which is  %s%s", e.Is, classificationReason(e)))
-	}
-	if err == nil && out.Value != history.Absent {
-		lines = append(lines, fmt.Sprintf("    value     %s", out.Value))
-	}
-	v.logOperation(lines)
-	return out, err
-}
-
-// classificationReason explains why the response in e was classified as it was. It returns "" if no reason is
-// known. Any other result starts with a comma, ready to be appended to a log message.
-func classificationReason(e declared.Exchange) string {
-	switch {
-	case e.Why != "":
-		return ", because " + e.Why
-	case e.Rule != "":
-		return ", by the rule in " + e.Rule
-	default:
-		return ""
-	}
 }
