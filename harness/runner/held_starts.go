@@ -44,7 +44,7 @@ func (r *run) exemptExits(closeErr error) error {
 
 		// An exit has no time, so one that is not accounted for keeps all those of its node.
 		others := slices.DeleteFunc(slices.Clone(rest), isExit)
-		if exits := len(rest) - len(others); exits == 0 || exits > exemptExits(r.outcome.HeldStarts, n) {
+		if exits := len(rest) - len(others); exits == 0 || exits > countHeldExits(r.outcome.HeldStarts, n) {
 			continue
 		}
 		rest = others
@@ -58,8 +58,8 @@ func (r *run) exemptExits(closeErr error) error {
 	return errors.Join(rest...)
 }
 
-// exemptExits returns how often node n has exited for want of another role.
-func exemptExits(held []cluster.HeldStart, n history.NodeID) (count int) {
+// countHeldExits returns how often node n has exited for want of another role.
+func countHeldExits(held []cluster.HeldStart, n history.NodeID) (count int) {
 	for _, h := range held {
 		if h.Node == n {
 			count += h.Exits

@@ -35,7 +35,10 @@ const (
 
 // memberState holds the progress of one node. Only the fault that occupies the node touches its requests.
 type memberState struct {
-	stage                memberStage // guarded by memberLog.mu, because changes of other nodes read it
+	// These are guarded by memberLog.mu, because changes of other nodes read them.
+	stage               memberStage
+	hasUncertainRemoval bool // a request to remove the node has had an unknown outcome
+
 	remove, add, promote repeatedRequest
 }
 
@@ -46,9 +49,8 @@ type memberLog struct {
 
 	retiring sync.Mutex // held while removed nodes are stopped, so that none of them begins to join meanwhile
 
-	mu         sync.Mutex
-	changes    int
-	unanswered map[history.NodeID]bool // a request to remove the node has had an unknown outcome
+	mu      sync.Mutex
+	changes int
 }
 
 func (l *memberLog) stage(n history.NodeID) memberStage {
@@ -84,7 +86,7 @@ func (l *memberLog) UnsettledNodes() []history.NodeID {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.states)), func(n history.NodeID) bool {
-		return l.states[n].stage == voting && !l.unanswered[n]
+		return l.states[n].stage == voting && !l.states[n].hasUncertainRemoval
 	})
 }
 
@@ -98,7 +100,7 @@ func (l *memberLog) noteRemoval(n history.NodeID, result error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if result != nil {
-		l.unanswered[n] = true
+		l.states[n].hasUncertainRemoval = true
 	}
 }
 
@@ -119,7 +121,7 @@ var (
 )
 
 func newMembers(o observer, sys cluster.Membership) members {
-	log := &memberLog{states: map[history.NodeID]*memberState{}, unanswered: map[history.NodeID]bool{}}
+	log := &memberLog{states: map[history.NodeID]*memberState{}}
 	for n := range o.shell.addrs {
 		log.states[n] = &memberState{}
 	}
