@@ -169,7 +169,10 @@ func probeVoters(ctx context.Context, c cluster.Cluster, nodes []history.NodeID,
 			return "", false, err
 		}
 		votes := slices.Contains(leader.Members, cluster.Member{Node: n, Voter: true})
-		return fmt.Sprintf("%s votes, says %s: %t", n, leader.Node, votes), votes == voters, nil
+		if votes {
+			return fmt.Sprintf("%s votes, says %s", n, leader.Node), voters, nil
+		}
+		return fmt.Sprintf("%s does not vote, says %s", n, leader.Node), !voters, nil
 	})
 }
 

@@ -102,7 +102,7 @@ func TestRegisterViolationsAreExplained(t *testing.T) {
 				"A linearizable read had to return 1 or something newer."}},
 		{"a value that came back, as a refused cas shows", openWrite1 + openWrite2 + refusedOver1 + readBy("5", "2") + readBy("6", "1"),
 			[]string{"1 was there, then 2, and then 1 again, as process 4's compare-and-set from nothing to 9, process 5's read and process 6's read show one after the other; process 4's compare-and-set from nothing to 9 was refused because it found 1.",
-				"1 had been stored only once by then, so it cannot have come back."}},
+				"Only process 1's write of 1 had stored it, so it cannot have come back."}},
 		{"a stale value whose age a refused cas shows", openWrite1 + refusedOver1 + write2 + readBy("6", "1"),
 			[]string{"Process 6's read returned 1, which had been overwritten: process 2's write of 2 was acknowledged before the read began.",
 				"1, stored only once by then, had been there before: process 4's compare-and-set from nothing to 9 had been refused because it found 1; so a linearizable read had to return 2 or something newer."}},

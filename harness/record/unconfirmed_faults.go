@@ -17,7 +17,12 @@ type pendingKill struct {
 	standsFor nemesis.Deviation
 }
 
-func (k pendingKill) String() string { return k.standsFor.Kind + " (not confirmed)" }
+func (k pendingKill) String() string {
+	if k.standsFor.Cause == nemesis.FaultUnhealed {
+		return k.standsFor.Kind + " (perhaps not yet healed)"
+	}
+	return k.standsFor.Kind + " (not confirmed)"
+}
 
 func (k pendingKill) Bind(nemesis.View) (nemesis.Fault, error) { return k, nil }
 

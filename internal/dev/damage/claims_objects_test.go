@@ -146,16 +146,17 @@ var registerClauses = []clause{
 		return c.last() == c.headline[0] && sees(c.last(), c.v[0]) && isProved(c)
 	}},
 	{"no order of {op} and {op} explains both results", func(c claim) bool { return c.contradict(c.ops[:2]...) }},
-	{"{v} was there, then {v}, and then {v} again, as {ops} show one after the other", func(c claim) bool {
+	{"{topic} was there, then {v}, and then {v} again, as {ops} show one after the other", func(c claim) bool {
+		values := []history.Value{c.topic, c.v[0], c.v[1]}
 		for i, op := range c.ops {
-			if i > 2 || holdsAfter(op) != c.v[i] || i > 0 && !inRealTime(c.ops[i-1], op) {
+			if i > 2 || holdsAfter(op) != values[i] || i > 0 && !inRealTime(c.ops[i-1], op) {
 				return false
 			}
 		}
 		return len(c.ops) == 3
 	}},
-	{"{v} had been stored only once by then, so it cannot have come back", func(c claim) bool {
-		return c.v[0] != history.Absent && c.isStoredOnce(c.v[0])
+	{"only {op} had stored it, so it cannot have come back", func(c claim) bool {
+		return c.topic != history.Absent && c.isStoredOnce(c.topic) && c.last().In.Value == c.topic
 	}},
 	{"no operation had deleted the key, so it cannot be empty again", func(c claim) bool {
 		return len(begunBy(c.culprit(), c.storers(history.Absent))) == 0

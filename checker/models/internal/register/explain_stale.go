@@ -281,9 +281,10 @@ func (e explanation) explainReappearance() *prose.Narrative {
 		return nil
 	}
 
-	rule := fmt.Sprintf("%s had been stored only once by then, so it cannot have come back", found[0])
-	if found[0] == history.Absent {
-		rule = "no operation had deleted the key, so it cannot be empty again"
+	// Name the update, because a common cause is that the store has applied it twice.
+	rule := "no operation had deleted the key, so it cannot be empty again"
+	if found[0] != history.Absent {
+		rule = fmt.Sprintf("only %s had stored it, so it cannot have come back", e.storers(found[0])[0].Request())
 	}
 
 	// The request of a refused compare-and-set does not show the value that it found.

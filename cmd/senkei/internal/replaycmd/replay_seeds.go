@@ -270,9 +270,11 @@ func (f *replayFlags) addMeasureAdvice(v *verdicttext.Text, run *recording.Recor
 	}
 	v.Add(verdicttext.RankEssential, "First run this on the build that failed, until a seed fails; `git stash` sets a fix aside.")
 	v.AddCode(verdicttext.RankLink, "Measure", measure.String())
+	v.Add(verdicttext.RankEssential, "If this is that build, the failure is rare. Give it more tries with --seeds N, or "+
+		"provoke it with more faults in a new run.")
 
 	if run.Kind == recording.Live && run.Scenario == nil && f.save == "" {
-		v.Add(verdicttext.RankEssential, "If no seed fails there, the failure may need the recorded operations. This measures those:")
+		v.Add(verdicttext.RankEssential, "The failure may also need the recorded operations. This measures those:")
 		v.AddCode(verdicttext.RankLink, "Repeat", plain.String())
 	}
 }
