@@ -77,6 +77,8 @@ type Death struct {
 	Number int            `json:"line_number"`
 	At     time.Duration  `json:"time,omitempty"`  // 0 if unknown
 	Trace  []string       `json:"trace,omitempty"` // Line and its stack
+	// Previous is the line before Line. It often says which file the node was working on.
+	Previous string `json:"previous_line,omitempty"`
 }
 
 // Play is one play of a scene, which consists of the steps First to Last of the planned schedule.

@@ -1,6 +1,7 @@
 package facts
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -129,6 +130,27 @@ func TestARenameThatWasLostBeforeTheWriteIsNamed(t *testing.T) {
 	f := OfCore(core)
 	f.Describe(Run{Verdict: checker.Verdict{Evidence: core}, PowerCuts: []diskloss.Cut{{At: time.Second, Node: "n2", Losses: losses}}})
 	require.Contains(t, f.Brief[0], "n2 lost the rename of")
+}
+
+func TestTheLossThatADyingNodeNamesComesFirst(t *testing.T) {
+	firstLoss := func(previous, line string) string {
+		losses := []diskloss.Loss{
+			{Kind: diskloss.Rename, Path: "db/clean", OldPath: "db/clean.tmp", Bytes: 10},
+			{Kind: diskloss.Data, Path: "db/wal", Bytes: 4096},
+			{Kind: diskloss.Removal, Path: "db/PLAN", Bytes: 10},
+		}
+		f := OfCore(nil)
+		f.Deaths = []Death{{Node: "n2", Line: line, Previous: previous}}
+		f.Describe(Run{
+			Verdict:   checker.Verdict{Status: checker.Invalid},
+			PowerCuts: []diskloss.Cut{{At: time.Second, Node: "n2", Losses: losses}},
+		})
+		return strings.Join(f.Sentences, "\n")
+	}
+
+	require.Contains(t, firstLoss("resuming /data/db/PLAN", "cannot read /data/db/wal"), "n2 lost 4 KiB of `db/wal`")
+	require.Contains(t, firstLoss("resuming /data/db/PLAN", "cannot start"), "n2 lost the removal of `db/PLAN`")
+	require.Contains(t, firstLoss("starting", "cannot start"), "n2 lost the rename of")
 }
 
 func TestARefusedWriteThatWasReadHasItsRequests(t *testing.T) {

@@ -30,7 +30,7 @@ func (f *Facts) describeJournalOrder(r Run, cuts []diskloss.Cut) string {
 func (f *Facts) findBrokenOrder(r Run, cuts []diskloss.Cut) (diskloss.Cut, diskloss.Loss, bool) {
 	wasTried := r.NeedsBrokenOrder && r.TriedCut > 0
 	isTelling := func(l diskloss.Loss) bool {
-		return l.BreaksOrder() && (wasTried || !l.IsMinor() || f.rankLoss(l) == 0)
+		return l.BreaksOrder() && (wasTried || !l.IsMinor() || f.rankLoss(l) <= namedBeforeDeath)
 	}
 
 	for _, c := range slices.Backward(cuts) {

@@ -49,7 +49,7 @@ func (f *Facts) Describe(r Run) {
 	cuts := slices.DeleteFunc(slices.Clone(r.PowerCuts), func(c diskloss.Cut) bool { return !f.isInTime(c.At) })
 	for _, c := range cuts {
 		slices.SortStableFunc(c.Losses, func(a, b diskloss.Loss) int {
-			return cmp.Or(f.rankLoss(a)-f.rankLoss(b), cmp.Compare(b.Bytes, a.Bytes))
+			return cmp.Or(cmp.Compare(f.rankLoss(a), f.rankLoss(b)), cmp.Compare(b.Bytes, a.Bytes))
 		})
 	}
 	f.PowerCuts = tail(cuts, maxPowerCuts)
@@ -236,26 +236,38 @@ func (d Death) String() string {
 	return fmt.Sprintf("%s died after it logged this%s (%s, line %d):", d.Node, when, d.Log, d.Number)
 }
 
-// rankLoss returns 0 for a file that a dying node named, 1 for a rename, 3 for a text log or a file that is back, 4 for a
-// file that was never written, and 2 for any other.
-func (f *Facts) rankLoss(l diskloss.Loss) int {
+// lossRank says how likely a loss is to explain a failure. The lowest rank is the most likely.
+type lossRank int
+
+const (
+	namedAtDeath     lossRank = iota // a node named the file in its fatal line
+	namedBeforeDeath                 // a node named it in the line before that
+	lostRename
+	otherLoss
+	minorLoss // a text log, or a file that is back
+	emptyLoss // a file that was never written
+)
+
+func (f *Facts) rankLoss(l diskloss.Loss) lossRank {
 	name := path.Base(l.Path)
 	isSeparator := func(r rune) bool { return strings.ContainsRune(" /\\\"'`=:,;()[]", r) }
-	for _, d := range f.Deaths {
-		if slices.Contains(strings.FieldsFunc(d.Line, isSeparator), name) {
-			return 0
-		}
-	}
+	namesFile := func(line string) bool { return slices.Contains(strings.FieldsFunc(line, isSeparator), name) }
 
 	switch {
+	case slices.ContainsFunc(f.Deaths, func(d Death) bool { return namesFile(d.Line) }):
+		return namedAtDeath
 	case l.TookNoData():
-		return 4
-	case diskloss.IsTextLog(name) || l.Kind == diskloss.Removal:
-		return 3
+		return emptyLoss
+	case diskloss.IsTextLog(name):
+		return minorLoss
+	case slices.ContainsFunc(f.Deaths, func(d Death) bool { return namesFile(d.Previous) }):
+		return namedBeforeDeath
+	case l.Kind == diskloss.Removal:
+		return minorLoss
 	case l.OldPath != "":
-		return 1
+		return lostRename
 	default:
-		return 2
+		return otherLoss
 	}
 }
 
@@ -283,7 +295,7 @@ func (f *Facts) describePowerCuts(r Run, cuts []diskloss.Cut, core *checker.Core
 			return true
 		}
 		// A file without data may keep a node from starting, but it explains no wrong result.
-		return core != nil && f.rankLoss(c.Losses[0]) != 0 && c.Losses[0].TookNoData()
+		return core != nil && f.rankLoss(c.Losses[0]) != namedAtDeath && c.Losses[0].TookNoData()
 	})
 	rankNode := func(n history.NodeID) int {
 		if f.Witness != nil && f.Witness.Node == n || len(f.Deaths) > 0 && f.Deaths[0].Node == n {
@@ -299,7 +311,8 @@ func (f *Facts) describePowerCuts(r Run, cuts []diskloss.Cut, core *checker.Core
 		if core != nil && core.Loss != nil && min(a.At, b.At) >= core.Loss.Seen.Start {
 			byTime = -byTime
 		}
-		return cmp.Or(f.rankLoss(a.Losses[0])-f.rankLoss(b.Losses[0]), rankNode(a.Node)-rankNode(b.Node), byTime)
+		byLoss := cmp.Compare(f.rankLoss(a.Losses[0]), f.rankLoss(b.Losses[0]))
+		return cmp.Or(byLoss, rankNode(a.Node)-rankNode(b.Node), byTime)
 	})
 	for _, c := range cuts {
 		sentence := fmt.Sprintf("Power cut at %s: %s lost %s.", r.describeTime(c), c.Node, c.Losses[0])

@@ -63,11 +63,16 @@ func (l Logs) findDeath(source history.NodeID, last bool, wanted func(line strin
 	mask := l.Dir.Masker()
 	number := 0
 	inStack := false
+	previous := ""
 	_ = eachLineOf(l.Dir.NodeLog(source), func(line string, _ int64) bool { // an unreadable log is skipped
 		number++
+		above := previous
+		previous = line
+
 		if (last || !found) && wanted(logline.Plain(line)) {
 			text := clean(mask, line, longRunesMax)
 			d = facts.Death{Node: l.nodeOf(source), Line: text, Log: relativePath(source), Number: number, Trace: []string{text}}
+			d.Previous = clean(mask, above, longRunesMax)
 			found = true
 			inStack = true
 			return true

@@ -31,6 +31,6 @@ func TestMarksDateALogWithASkewedClock(t *testing.T) {
 	require.Equal(t, time.Second, times["2026-12-24 10:00:30 started"])
 	require.Equal(t, []facts.Death{{
 		Node: "n1", Line: "panic: no vote", Log: "nodes/n1.log", Number: 2, At: 2 * time.Second,
-		Trace: []string{"panic: no vote", "\tmain.go:7"},
+		Trace: []string{"panic: no vote", "\tmain.go:7"}, Previous: "2026-12-24 10:00:30 started",
 	}}, logs.Deaths(t.Context(), nil, nil))
 }
