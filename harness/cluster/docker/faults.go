@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -118,27 +119,38 @@ func (c *Cluster) Excuse(id history.NodeID, may bool) {
 
 // Pause freezes all processes of the nodes.
 func (c *Cluster) Pause(ctx context.Context, ids ...history.NodeID) error {
-	return c.setPaused(ctx, "pause", true, c.cli.ContainerPause, ids)
+	pause := func(p *program) error { return c.setPaused(ctx, p, true) }
+	return live.Each("pause", ids, c.nodes, func(n *node) error { return n.each(pause) })
 }
 
 // Resume unfreezes the nodes. It has no effect on nodes that are not paused.
 func (c *Cluster) Resume(ctx context.Context, ids ...history.NodeID) error {
-	return c.setPaused(ctx, "resume", false, c.cli.ContainerUnpause, ids)
+	resume := func(p *program) error { return c.setPaused(ctx, p, false) }
+	return live.Each("resume", ids, c.nodes, func(n *node) error { return n.each(resume) })
 }
 
-func (c *Cluster) setPaused(ctx context.Context, verb string, frozen bool,
-	change func(ctx context.Context, id string) error, ids []history.NodeID) error {
-	bring := func(p *program) error {
-		s, err := c.state(ctx, p)
-		if err == nil && s.Paused != frozen {
-			if err = change(ctx, p.container); err == nil {
-				s, err = c.state(ctx, p)
-			}
-		}
-		if err == nil && s.Paused != frozen {
-			err = fmt.Errorf("it is %s", s.Status)
-		}
-		return err
+// freezeAttempts bounds the requests to pause or resume one container. With cgroup v1, runc gives up and thaws the
+// container if one of its threads gets no processor in time. That happens on a busy machine, and a new attempt helps.
+const freezeAttempts = 5
+
+// setPaused pauses or resumes a program, unless it is in that state already.
+func (c *Cluster) setPaused(ctx context.Context, p *program, paused bool) error {
+	change := c.cli.ContainerUnpause
+	if paused {
+		change = c.cli.ContainerPause
 	}
-	return live.Each(verb, ids, c.nodes, func(n *node) error { return n.each(bring) })
+
+	var refusal error
+	for attempts := 0; ; attempts++ {
+		s, err := c.state(ctx, p)
+		switch {
+		case err != nil:
+			return cmp.Or(refusal, err)
+		case s.Paused == paused:
+			return nil
+		case attempts == freezeAttempts || attempts > 0 && !s.Running:
+			return cmp.Or(refusal, fmt.Errorf("it is %s", s.Status))
+		}
+		refusal = change(ctx, p.container)
+	}
 }
