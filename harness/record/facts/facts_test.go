@@ -130,6 +130,11 @@ func TestARenameThatWasLostBeforeTheWriteIsNamed(t *testing.T) {
 	f := OfCore(core)
 	f.Describe(Run{Verdict: checker.Verdict{Evidence: core}, PowerCuts: []diskloss.Cut{{At: time.Second, Node: "n2", Losses: losses}}})
 	require.Contains(t, f.Brief[0], "n2 lost the rename of")
+
+	f = OfCore(core)
+	f.Deaths = []Death{{Node: "n2", Line: "panic: out of range", Previous: "opened wal"}}
+	f.Describe(Run{Verdict: checker.Verdict{Evidence: core}, PowerCuts: []diskloss.Cut{{At: time.Second, Node: "n2", Losses: losses}}})
+	require.Contains(t, strings.Join(f.Sentences, "\n"), "It also lost changes to `vote`")
 }
 
 func TestTheLossThatADyingNodeNamesComesFirst(t *testing.T) {

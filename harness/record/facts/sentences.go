@@ -290,8 +290,12 @@ func (r Run) describeTime(c diskloss.Cut) string {
 // lost write was last seen, or else the latest.
 func (f *Facts) describePowerCuts(r Run, cuts []diskloss.Cut, core *checker.Core) (sentences []string) {
 	isEarly := func(c diskloss.Cut) bool { return f.Write != nil && c.At < f.Write.Start }
+	undidRename := func(c diskloss.Cut) bool {
+		isRename := func(l diskloss.Loss) bool { return f.rankLoss(l) == lostRename }
+		return c.Losses[0].OldPath != "" || slices.ContainsFunc(c.Losses, isRename)
+	}
 	cuts = slices.DeleteFunc(slices.Clone(cuts), func(c diskloss.Cut) bool {
-		if len(c.Losses) == 0 || isEarly(c) && c.Losses[0].OldPath == "" {
+		if len(c.Losses) == 0 || isEarly(c) && !undidRename(c) {
 			return true
 		}
 		// A file without data may keep a node from starting, but it explains no wrong result.

@@ -107,7 +107,7 @@ type WriteProbe struct {
 // enough, because the whole machine may have been suspended.
 const FailuresMin = 3
 
-// exitRunes limits the quotation of an exit. A longer one loses its middle, because a wrapped error ends in its cause.
+// exitRunes limits the quotation of an exit.
 const exitRunes = 400
 
 // AddExits records the exits that err, the error of Cluster.Close, reports.
@@ -117,7 +117,7 @@ func (r *Record) AddExits(err error) {
 		if last := len(r.Exits) - 1; last > 0 && r.Exits[last-1].Node == err.Node && r.Exits[last].Node == err.Node {
 			r.Exits = r.Exits[:last]
 		}
-		err.Text = textfmt.Shorten(err.Text, exitRunes)
+		err.Text = textfmt.Truncate(err.Text, exitRunes)
 		r.Exits = append(r.Exits, err)
 	case interface{ Unwrap() error }:
 		r.AddExits(err.Unwrap())
