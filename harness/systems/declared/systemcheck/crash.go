@@ -21,7 +21,10 @@ func (v *Validation) checkClientNode(ctx context.Context, c cluster.Cluster, rol
 		if err := p.Pause(ctx, id); err != nil {
 			return err
 		}
-		v.invokeAll(ctx, silentTimeout, v.checkPaused)
+
+		// Each operation takes its whole timeout, so they overlap. Those of a client program do not: it may turn to
+		// another node, where they would conflict, and it may need much of that time for its own work.
+		v.invokeAll(ctx, silentTimeout, v.d.Program == nil, v.checkPaused)
 		if err := p.Resume(ctx, id); err != nil {
 			return err
 		}
@@ -35,7 +38,7 @@ func (v *Validation) checkClientNode(ctx context.Context, c cluster.Cluster, rol
 	if err := k.Kill(ctx, id); err != nil {
 		return err
 	}
-	v.invokeAll(ctx, silentTimeout, v.checkKilled)
+	v.invokeAll(ctx, silentTimeout, false, v.checkKilled)
 
 	v.lost = id
 	v.checkSurvivors(ctx, roles)

@@ -17,10 +17,10 @@ import (
 
 // invokeAll sends one operation of every supported kind (read, write and so on) to a node that we have paused or
 // killed, and passes each result to verify. Each operation uses a new client. It also uses a separate key, so
-// that it cannot disturb the data of the other checks.
-func (v *Validation) invokeAll(ctx context.Context, within time.Duration, verify func(history.Object, history.Func, error)) {
-	// On a paused node, every operation takes its whole time, so they wait side by side. The clients start one by one,
-	// because a client program may need a processor for that.
+// that it cannot disturb the data of the other checks. If overlap is set, the operations wait side by side.
+func (v *Validation) invokeAll(
+	ctx context.Context, within time.Duration, overlap bool, verify func(history.Object, history.Func, error),
+) {
 	var sent []*operation
 	var waiting sync.WaitGroup
 	var startErr error
@@ -35,6 +35,9 @@ func (v *Validation) invokeAll(ctx context.Context, within time.Duration, verify
 			op.perform(ctx, client, within)
 			_ = client.Close() // no request is in flight
 		})
+		if !overlap {
+			waiting.Wait()
+		}
 	}
 	waiting.Wait()
 

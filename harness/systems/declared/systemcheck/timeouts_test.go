@@ -29,7 +29,7 @@ func TestValidationRejectsFailedWholeTxnOnPausedNode(t *testing.T) {
 	validation.System()
 	// A gateway has forwarded the transaction to the paused node, and has given up waiting.
 	validation.at = fixedServer(t, http.StatusBadGateway, "", nil)
-	validation.invokeAll(t.Context(), healthyTimeout, validation.checkPaused)
+	validation.invokeAll(t.Context(), healthyTimeout, false, validation.checkPaused)
 	require.Len(t, validation.problems, 1)
 	require.Contains(t, validation.problems[0], "store txn: a time-out counts as fail")
 }
@@ -82,7 +82,7 @@ func TestOperationsOnAPausedNodeWaitSideBySide(t *testing.T) {
 	validation := NewValidation(d, declared.Options{}, &log)
 	validation.System()
 	validation.at = clientAt(gateway.Listener.Addr().String())
-	validation.invokeAll(t.Context(), time.Minute, validation.checkPaused)
+	validation.invokeAll(t.Context(), time.Minute, true, validation.checkPaused)
 
 	require.Len(t, validation.problems, 1)
 	require.Contains(t, validation.problems[0], "register write: a time-out counts as fail")
