@@ -299,7 +299,7 @@ func (f *Facts) describePowerCuts(r Run, cuts []diskloss.Cut, core *checker.Core
 			return true
 		}
 		// A file without data may keep a node from starting, but it explains no wrong result.
-		return core != nil && f.rankLoss(c.Losses[0]) != namedAtDeath && c.Losses[0].TookNoData()
+		return core != nil && f.rankLoss(c.Losses[0]) == emptyLoss
 	})
 	rankNode := func(n history.NodeID) int {
 		if f.Witness != nil && f.Witness.Node == n || len(f.Deaths) > 0 && f.Deaths[0].Node == n {
